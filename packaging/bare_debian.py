@@ -28,15 +28,19 @@ def options(about: str | None) -> argparse.ArgumentParser:
 
 def build(root: Path, suite: str, mirror: str | None, include: str = "python3,ca-certificates") -> None:
     """Build a minimal Debian, by default with python3 and HTTPS support."""
-    more = [f"--include={include}"] if include else []
-    command = ["debootstrap", "--variant=minbase", *more, suite, str(root)]
-    subprocess.run([*command, mirror] if mirror else command, check=True, stdout=subprocess.DEVNULL)
+    command = ["debootstrap", "--variant=minbase"]
+    if include:
+        command.append(f"--include={include}")
+    command += [suite, str(root)]
+    if mirror:
+        command.append(mirror)
+    subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
 
 @contextlib.contextmanager
 def mounted(root: Path, paths: list[Path]) -> Iterator[None]:
     """Mount the kernel's file systems and the given paths in the chroot while it is in use."""
-    done: list[Path] = []
+    mount_points: list[Path] = []
     try:
         for path in [Path("/proc"), Path("/dev"), *paths, Path("/etc/resolv.conf"), Path("/etc/hosts")]:
             if not path.exists():
@@ -44,12 +48,12 @@ def mounted(root: Path, paths: list[Path]) -> Iterator[None]:
             mount_point = root / str(path).lstrip("/")
             _create_mount_point(mount_point, like=path)
             subprocess.run(["mount", "--rbind", str(path), str(mount_point)], check=True)
-            done.append(mount_point)
+            mount_points.append(mount_point)
             # Unmounting inside the chroot must not propagate to the host.
             subprocess.run(["mount", "--make-rslave", str(mount_point)], check=True)
         yield
     finally:
-        for mount_point in reversed(done):
+        for mount_point in reversed(mount_points):
             subprocess.run(["umount", "--lazy", str(mount_point)], check=True)
 
 

@@ -18,9 +18,15 @@ NEWEST_PYTHON = (3, 14)
 """PySide6 has no wheels for a newer one."""
 
 
+def _dotted(version):  # type: (tuple[int, ...]) -> str
+    return ".".join(map(str, version))
+
+
 def main():  # type: () -> int
     """Check the Python version, then hand over to the code that needs a recent one."""
-    have, oldest, newest = (".".join(map(str, one)) for one in (sys.version_info[:2], OLDEST_PYTHON, NEWEST_PYTHON))
+    have = _dotted(sys.version_info[:2])
+    oldest = _dotted(OLDEST_PYTHON)
+    newest = _dotted(NEWEST_PYTHON)
     if sys.version_info < OLDEST_PYTHON:
         sys.stderr.write("hvgui needs Python " + oldest + " or newer; this is Python " + have + ".\n")
         return 2

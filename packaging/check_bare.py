@@ -47,11 +47,11 @@ def main() -> int:
     variables = [f"PATH={PATH}", "HOME=/root", "LANG=C.UTF-8", *arguments.set]
     with mounted(root, [Path(path) for path in arguments.bind]):
         results = [run_in_chroot(root, verb, variables) for verb in VERBS]
-    for one in results:
-        print(f"{one.seconds:7.1f} s  exit {one.exit_code}  {one.command}: {one.last_line}")
+    for result in results:
+        print(f"{result.seconds:7.1f} s  exit {result.exit_code}  {result.command}: {result.last_line}")
     if not arguments.keep:
         shutil.rmtree(root)
-    return 0 if all(one.exit_code == 0 for one in results) else 1
+    return 0 if all(result.exit_code == 0 for result in results) else 1
 
 
 def copy_checkout(root: Path) -> None:

@@ -63,11 +63,13 @@ class Chroot:
     def command(self, command_line: str, *, user: str = "root", display: str = "") -> list[str]:
         """Return the host command that runs a shell command line in the chroot."""
         home = f"HOME=/{_HOME}" if user == _USER else "HOME=/root"
-        shown = [f"DISPLAY={display}"] if display else []
-        inside = (
-            ["chroot", f"--userspec={user}:{user}", str(self.root)] if user != "root" else ["chroot", str(self.root)]
-        )
-        return [*inside, "env", "-i", *self._variables, home, *shown, "sh", "-c", f"cd / && {command_line}"]
+        variables = [*self._variables, home]
+        if display:
+            variables.append(f"DISPLAY={display}")
+        chroot = ["chroot"]
+        if user != "root":
+            chroot.append(f"--userspec={user}:{user}")
+        return [*chroot, str(self.root), "env", "-i", *variables, "sh", "-c", f"cd / && {command_line}"]
 
     def run(self, command_line: str, *, user: str = "root") -> str:
         """Run a command and return its output. Raises CheckError if it fails."""
@@ -82,8 +84,8 @@ class Chroot:
 
     def files(self) -> set[str]:
         """Return all files in the chroot, except the package manager's own records."""
-        found = self.run(f"find {' '.join(_PLACES)} 2>/dev/null || true")
-        return {line for line in found.splitlines() if "__pycache__" not in line}
+        listing = self.run(f"find {' '.join(_PLACES)} 2>/dev/null || true")
+        return {line for line in listing.splitlines() if "__pycache__" not in line}
 
 
 def check(chroot: Chroot, package: Path, pictures: Path) -> None:
@@ -173,8 +175,8 @@ def _event_codes(chroot: Chroot) -> list[str]:
         return [str(row[0]) for row in lab.execute("SELECT code FROM event")]
 
 
-def _step(what: str) -> None:
-    print(f"== {what}", flush=True)
+def _step(title: str) -> None:
+    print(f"== {title}", flush=True)
 
 
 def _arguments() -> argparse.Namespace:

@@ -76,7 +76,8 @@ def main() -> int:
     part.add_argument("--installer", action="store_true")
     part.add_argument("--tests", nargs=argparse.REMAINDER)
     options = parser.parse_args()
-    wine, reason = Wine(options.folder.absolute()), unavailable_reason()
+    wine = Wine(options.folder.absolute())
+    reason = unavailable_reason()
     try:
         if reason:
             raise SetupError(reason)
@@ -96,7 +97,12 @@ def _parts(wine: Wine, options: argparse.Namespace) -> Parts:
         "Tests": lambda: run_tests(wine, *(SHORT_TESTS if options.short else other_stories_ignored())),
     }
     installed: Parts = {"Freeze, install, use, upgrade and uninstall": lambda: check_installer(wine)}
-    return ({} if options.installer else from_source) | ({} if options.short else installed)
+    parts: Parts = {}
+    if not options.installer:
+        parts |= from_source
+    if not options.short:
+        parts |= installed
+    return parts
 
 
 def run_parts(parts: Parts, clean_up: Callable[[], None]) -> bool:
@@ -107,7 +113,9 @@ def run_parts(parts: Parts, clean_up: Callable[[], None]) -> bool:
         try:
             verdict, details = "passed", part() or ""
         except (SetupError, OSError) as problem:
-            verdict, details, has_passed = "FAILED", str(problem), False
+            verdict = "FAILED"
+            details = str(problem)
+            has_passed = False
         finally:
             clean_up()
         lines.append(f"{name}: {verdict} in {(time.monotonic() - began) / 60:.1f} min")
@@ -152,11 +160,12 @@ class Report:
     """The results in a JUnit report of pytest."""
 
     def __init__(self, path: Path) -> None:
-        self.passed, self.skipped = 0, Counter[str]()
+        self.passed = 0
+        self.skipped = Counter[str]()
         self.failed: dict[str, str] = {}
         """The messages of each failed test, by its ID."""
         for case in ET.parse(path).iter("testcase"):  # noqa: S314  our own pytest has just written it
-            if problems := [one.get("message", "") for one in case if one.tag in ("failure", "error")]:
+            if problems := [child.get("message", "") for child in case if child.tag in ("failure", "error")]:
                 name = _test_id(case.get("classname", ""), case.get("name", ""))
                 self.failed[name] = self.failed.get(name, "") + "\n".join(problems)
             elif (skip := case.find("skipped")) is not None:
@@ -198,7 +207,8 @@ def use(wine: Wine, program: tuple[str, ...]) -> None:
     wine.run(*program, "ask", "lab.hvlab", "shut-down", "vm=FS01", folder=folder, shown=True)
     wine.run(*program, "export", "lab.hvlab", "FS01", "--into", ".", folder=folder, shown=True)
     files = [path.stat() for path in (folder / "FS01").rglob("*")]
-    shown_bytes, taken_bytes = sum(one.st_size for one in files), sum(one.st_blocks * 512 for one in files)
+    shown_bytes = sum(file.st_size for file in files)
+    taken_bytes = sum(file.st_blocks * 512 for file in files)
     print_status(f"The export takes {taken_bytes / 2**20:.0f} MB on the drive.")
     _expect(taken_bytes < shown_bytes / 100, "the exported disks aren't sparse.")
     wine.run(*program, "import", "FS01", "lab.hvlab", "--name", "FS02", folder=folder, shown=True)
@@ -221,7 +231,8 @@ def check_installer(wine: Wine) -> None:
     """Freeze the program, and follow it from its installation to its removal."""
     print_heading("Freezing")
     wine.run("python", "packaging/build.py", "frozen", folder=wine.project, seconds=_LONG_SECONDS, shown=True)
-    build, place = wine.project / "build", wine.drive / "Program folder" / "hvgui"
+    build = wine.project / "build"
+    place = wine.drive / "Program folder" / "hvgui"
     # This Wine can't run the usual 32-bit installer.
     setup = windows_installer.compile_installer(
         build / "frozen" / "hvgui", build / "icons", wine.drive / "hvgui-setup.exe", "-XTarget amd64-unicode"

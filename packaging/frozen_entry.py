@@ -17,7 +17,8 @@ def _run_without_console(main: Callable[[], int]) -> int:
     """Run the windowed program on Windows, which has no console. Startup errors are shown in a message box."""
     errors = io.StringIO()
     with Path(os.devnull).open("w", encoding="utf-8") as nowhere:
-        sys.stdout, sys.stderr = sys.stdout or nowhere, errors
+        sys.stdout = sys.stdout or nowhere
+        sys.stderr = errors
         code = main()
     if code == _BAD_INPUT and errors.getvalue():
         ctypes.windll.user32.MessageBoxW(None, errors.getvalue().strip(), "hvgui", _WARNING_ICON)
@@ -29,4 +30,6 @@ if __name__ == "__main__":
     multiprocessing.freeze_support()
     from hvgui.cli import main
 
-    sys.exit(_run_without_console(main) if sys.stderr is None and sys.platform == "win32" else main())
+    if sys.stderr is None and sys.platform == "win32":
+        sys.exit(_run_without_console(main))
+    sys.exit(main())

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
-X_SOCKETS = Path("/tmp/.X11-unix")  # noqa: S108  where every X server of Unix has its doors
+X_SOCKETS = Path("/tmp/.X11-unix")  # noqa: S108  where every X server has its sockets
 _TOOLS = ("Xvfb", "openbox", "xdotool", "scrot")
 _TIMEOUT_SECONDS = 60.0
 _LOOK_SECONDS = 0.1
@@ -29,18 +29,18 @@ class Window:
 
     def wait_for_title(self, part: str) -> None:
         """Wait until a window with this text in its title is visible. Raises ScreenError."""
-        self._id = self._found(part)
+        self._id = self._wait_for_window(part)
 
     def wait_for_other(self, part: str) -> None:
         """Wait until another window of the program, a dialog, is visible. Raises ScreenError."""
-        self._found(part)
+        self._wait_for_window(part)
 
     def fill(self) -> None:
         """Resize the window to fill the screen, whatever size it prefers."""
         self._screen.tool("windowmove", self._id, "0", "0")
-        self._screen.tool("windowsize", "--sync", self._id, *(str(one) for one in self._screen.size))
+        self._screen.tool("windowsize", "--sync", self._id, *map(str, self._screen.size))
 
-    def _found(self, part: str) -> str:
+    def _wait_for_window(self, part: str) -> str:
         def condition() -> str:
             if self._process.poll() is not None:
                 raise ScreenError(f"the program ended with {self._process.returncode} before '{part}' was seen.")

@@ -90,7 +90,8 @@ class Wine:
         shown: bool = False,
     ) -> str:
         """Run a program and return its output. Raises SetupError if it ends with another exit code, or not in time."""
-        process, lines = self.start(*command, folder=folder), []
+        process = self.start(*command, folder=folder)
+        lines = []
         assert process.stdin is not None  # noqa: S101  a pipe was asked for
         process.stdin.close()
         # Wine's own services inherit the pipe, so its end doesn't mark the end of the program.
@@ -109,9 +110,10 @@ class Wine:
 
     def registry(self, key: str, name: str = "") -> str:
         """Return a text value of the registry, or an empty text."""
-        output = self.run("reg", "query", key, *(("/v", name) if name else ("/ve",)), codes=(0, 1))
-        found = re.search(r"REG_SZ\s+(.*)", output)
-        return found[1].strip() if found else ""
+        value_option = ("/v", name) if name else ("/ve",)
+        output = self.run("reg", "query", key, *value_option, codes=(0, 1))
+        match = re.search(r"REG_SZ\s+(.*)", output)
+        return match[1].strip() if match else ""
 
     def stop(self) -> None:
         """End all programs of this folder."""
@@ -120,11 +122,12 @@ class Wine:
 
     def prepare(self) -> None:
         """Set up whatever is missing or out of date, and copy the project. Raises SetupError."""
-        stamp, state = self._folder / "ready", _state()
+        stamp = self._folder / "ready"
+        state = _state()
         if not stamp.exists() or stamp.read_text(encoding="utf-8") != state:
             self.stop()
-            for made in ("prefix", "icu"):
-                shutil.rmtree(self._folder / made, ignore_errors=True)
+            for name in ("prefix", "icu"):
+                shutil.rmtree(self._folder / name, ignore_errors=True)
             self._folder.mkdir(parents=True, exist_ok=True)
             self._create_prefix()
             self._install_python()
@@ -161,7 +164,8 @@ class Wine:
             shutil.rmtree(python / unix_folder, ignore_errors=True)
         pip = (sys.executable, "-m", "pip", "--disable-pip-version-check", "-q")
         windows = ("--platform", "win_amd64", "--python-version", "3.11", "--only-binary=:all:", "-c", _CONSTRAINTS)
-        wheels, needed = self.drive / "wheels", _requirements()
+        wheels = self.drive / "wheels"
+        needed = _requirements()
         _tool(*pip, "download", *windows, "-d", wheels, *needed, *_freezing_requirements())
         target = ("--no-compile", "--upgrade", "--target", python / "Lib" / "site-packages")
         _tool(*pip, "install", *windows, "--no-index", "-f", wheels, *target, *needed)
@@ -171,7 +175,8 @@ class Wine:
         (self._system / "ucrtbase.dll").unlink()
         shutil.copy(self.drive / "Python311" / "ucrtbase.dll", self._system)  # numpy calls crealf.
         icu = self._folder / "icu" / "Library" / "bin"
-        (common,), (data,) = icu.glob("icuuc[0-9]*.dll"), icu.glob("icudt[0-9]*.dll")
+        (common,) = icu.glob("icuuc[0-9]*.dll")
+        (data,) = icu.glob("icudt[0-9]*.dll")
         for library in (common, data):
             shutil.copy(library, self._system)
         # Qt calls ICU by names without a version.
@@ -181,7 +186,8 @@ class Wine:
 
     def _forward(self, name: str, functions: dict[str, str]) -> None:
         """Link a DLL without code that passes calls on to others."""
-        definition, empty = self._folder / "forward.def", self._folder / "empty.o"
+        definition = self._folder / "forward.def"
+        empty = self._folder / "empty.o"
         lines = (f"LIBRARY {name}", "EXPORTS", *(f"{own} = {other}" for own, other in functions.items()), "")
         definition.write_text("\n".join(lines), encoding="utf-8")
         _tool("x86_64-w64-mingw32-as", "-o", empty, os.devnull)
@@ -217,8 +223,9 @@ def _tool(*command: object) -> str:
 def _requirements() -> list[str]:
     """Return what hvgui and its tests need. pip evaluates markers for Linux, so it misses Windows-only dependencies."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
-    testing = [one for one in project["optional-dependencies"]["test"] if not one.startswith(_CHECKERS)]
-    return [*project["dependencies"], *(one for one in testing if "linux" not in one), "colorama", "editables"]
+    for_tests = project["optional-dependencies"]["test"]
+    for_tests = [package for package in for_tests if not package.startswith(_CHECKERS) and "linux" not in package]
+    return [*project["dependencies"], *for_tests, "colorama", "editables"]
 
 
 def _freezing_requirements() -> list[str]:

@@ -91,7 +91,9 @@ def test(arguments: list[str]) -> int:
 def coverage(arguments: list[str]) -> int:
     """Run the tests with coverage measurement. Prints a table, and writes an HTML report to build/coverage."""
     python = str(prepare("test,coverage").python)
-    return 0 if _pytest(python, ["--cov", "--cov-report=term", "--cov-report=html", *arguments]) else 1
+    if _pytest(python, ["--cov", "--cov-report=term", "--cov-report=html", *arguments]):
+        return 0
+    return 1
 
 
 def _pytest(python: str, arguments: list[str]) -> bool:

@@ -57,7 +57,9 @@ def needed_for_window() -> tuple[Library, ...]:
     """Return the libraries that Qt needs to draw on this session's display."""
     on_x = FOR_X if os.environ.get("DISPLAY") else ()
     on_wayland = FOR_WAYLAND if os.environ.get("WAYLAND_DISPLAY") else ()
-    return (*FOR_QT, *on_x, *on_wayland) if sys.platform.startswith("linux") else ()
+    if sys.platform.startswith("linux"):
+        return (*FOR_QT, *on_x, *on_wayland)
+    return ()
 
 
 def missing(libraries: tuple[Library, ...]) -> list[Library]:

@@ -51,7 +51,8 @@ def failed_checks(virtual_env: Environment, at_once: int, meanwhile: list[str] |
         if meanwhile and at_once > 1:
             threads.submit(_run, meanwhile)
         for check in as_completed(titles):
-            title, finished = titles[check], check.result()
+            title = titles[check]
+            finished = check.result()
             print_heading(title)
             print_status(finished.stdout.rstrip())
             if finished.returncode != 0:

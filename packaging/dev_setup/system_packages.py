@@ -22,17 +22,25 @@ def install_missing(libraries: tuple[Library, ...], log_folder: Path, *, venv: b
     """
     lacking = missing(libraries)
     # Debian splits ensurepip off into a package of its own.
-    venv_package = f"python3.{sys.version_info.minor}-venv" if venv and not _has_venv() else None
+    venv_package = None
+    if venv and not _has_venv():
+        venv_package = f"python3.{sys.version_info.minor}-venv"
     if not lacking and venv_package is None:
         return
     if shutil.which("apt-get") is None:
         raise SetupError(_manual_instructions(lacking, venv_package))
-    packages = sorted({library.debian for library in lacking} | ({venv_package} if venv_package else set()))
+    packages = _package_list({library.debian for library in lacking}, venv_package)
     _apt_install(packages, log_folder)
-    still = missing(libraries)
-    if still:
-        files = ", ".join(library.file for library in still)
+    still_missing = missing(libraries)
+    if still_missing:
+        files = ", ".join(library.file for library in still_missing)
         raise SetupError(f"apt installed {', '.join(packages)}, but {files} can't be loaded. See {log_folder}.")
+
+
+def _package_list(packages: set[str], venv_package: str | None) -> list[str]:
+    if venv_package:
+        return sorted(packages | {venv_package})
+    return sorted(packages)
 
 
 def _has_venv() -> bool:
@@ -73,12 +81,14 @@ def _sudo_prefix(install: list[str]) -> list[str]:
 
 
 def _manual_instructions(lacking: list[Library], venv_package: str | None) -> str:
-    needed = [library.file for library in lacking] + (["Python's venv and ensurepip modules"] if venv_package else [])
+    needed = [library.file for library in lacking]
+    if venv_package:
+        needed.append("Python's venv and ensurepip modules")
     sentence = f"This system is missing {', '.join(needed)}."
     if shutil.which("dnf"):
-        packages = sorted({library.fedora for library in lacking} | ({"python3-pip"} if venv_package else set()))
+        packages = _package_list({library.fedora for library in lacking}, "python3-pip" if venv_package else None)
         return f"{sentence} Install them with 'sudo dnf install {' '.join(packages)}', then run this again."
     if shutil.which("pacman"):
-        packages = sorted({library.arch for library in lacking} | ({"python"} if venv_package else set()))
+        packages = _package_list({library.arch for library in lacking}, "python" if venv_package else None)
         return f"{sentence} Install them with 'sudo pacman -S {' '.join(packages)}', then run this again."
     return f"{sentence} Install the packages of your system that contain them, then run this again."

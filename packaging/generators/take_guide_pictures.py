@@ -80,7 +80,7 @@ class GuideScene(Scene):
         session.set_speed(1.0)
         panes.reveal(vm_ref(_VM))
         self._settle(1500)
-        self._wait(lambda: any(one.latest.tone != "muted" for one in window.findChildren(FailureForecast)))
+        self._wait(lambda: any(forecast.latest.tone != "muted" for forecast in window.findChildren(FailureForecast)))
         self._settle(300)
         self._take("window", window)
         self._migrate(session)
@@ -109,8 +109,9 @@ class GuideScene(Scene):
 
     def _take_memory(self) -> None:
         """Show a guest of the test lab whose demand rises and falls, and that is about to get a larger buffer."""
-        window, (panes, bridge) = self._app.window, self.open_sample("article-lab")
-        vm = next(one for one in bridge.cluster.vms.values() if one.name == "APP01")
+        window = self._app.window
+        panes, bridge = self.open_sample("article-lab")
+        vm = next(vm for vm in bridge.cluster.vms.values() if vm.name == "APP01")
         panes.reveal(vm_ref(vm.id))
         self._settle(300)
         window.registry.actions["vm.memory"].trigger()
@@ -130,7 +131,8 @@ class GuideScene(Scene):
 
     def _take_plan(self) -> None:
         """Show a plan that empties one node of the small business sample."""
-        window, (_, bridge) = self._app.window, self.open_sample("small-business-2")
+        window = self._app.window
+        _, bridge = self.open_sample("small-business-2")
         window.registry.actions["cluster.balance"].trigger()
         plan = window.findChild(BalanceDialog)
         assert plan is not None  # noqa: S101
@@ -146,7 +148,7 @@ class GuideScene(Scene):
         window = self._app.window
         self.open_sample("hyperconverged-2")
         window.registry.actions["cluster.maintenance"].trigger()
-        self._wait(lambda: any(one.isVisible() for one in window.findChildren(MaintenanceDialog)))
+        self._wait(lambda: any(dialog.isVisible() for dialog in window.findChildren(MaintenanceDialog)))
         plan = window.findChildren(MaintenanceDialog)[0]
         plan.resize(1120, 668)
         self._wait(lambda: not plan.planner.is_busy)
@@ -156,7 +158,8 @@ class GuideScene(Scene):
 
     def _take_health(self) -> None:
         """Show the findings of the inherited cluster, with before and after for the first one."""
-        window, (panes, _) = self._app.window, self.open_sample("inherited-cluster")
+        window = self._app.window
+        panes, _ = self.open_sample("inherited-cluster")
         window.registry.actions["cluster.health"].trigger()
         findings = panes.details.health.page.list
         self._wait(lambda: not panes.cluster_view.health.is_checking)
@@ -200,11 +203,11 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--into", type=Path, default=IMAGES)
     parser.add_argument("pictures", nargs="*", metavar="PICTURE")
-    asked = parser.parse_args()
+    options = parser.parse_args()
     known = [name for scene in SCENES for name in scene.PICTURES]
-    if unknown := [name for name in asked.pictures if name not in known]:
+    if unknown := [name for name in options.pictures if name not in known]:
         parser.error(f"Picture {unknown[0]} wasn't found. Choose from {', '.join(known)}.")
-    into: Path = asked.into.resolve()
+    into: Path = options.into.resolve()
     into.mkdir(parents=True, exist_ok=True)
     draw_off_screen()
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
@@ -217,7 +220,7 @@ def main() -> int:
         app.window.resize(*_WINDOW)
         try:
             for scene in SCENES:
-                if set(asked.pictures or known) & set(scene.PICTURES):
+                if set(options.pictures or known) & set(scene.PICTURES):
                     scene(app, into, Path(folder)).play()
                     for name in scene.PICTURES:
                         print(f"{name}.png: {(into / f'{name}.png').stat().st_size / 1000:.0f} KB", flush=True)

@@ -35,14 +35,17 @@ from made_up.sections import inventory
 FOLDER = Path(__file__).resolve().parents[2] / "resources" / "samples"
 _SEED = 7
 _ZONE = timezone(timedelta(hours=2))
-_SEPTEMBER, _OCTOBER = datetime(2026, 9, 22, 10, 20, tzinfo=_ZONE), datetime(2026, 10, 20, 10, 35, tzinfo=_ZONE)
+_SEPTEMBER = datetime(2026, 9, 22, 10, 20, tzinfo=_ZONE)
+_OCTOBER = datetime(2026, 10, 20, 10, 35, tzinfo=_ZONE)
 _FIRST_NIGHT, _LAST_NIGHT = (datetime(2026, month, day, 22, 5, tzinfo=_ZONE) for month, day in ((9, 10), (10, 15)))
 _MORNING_AFTER = datetime(2026, 10, 22, 7, 40, tzinfo=_ZONE)
 _LOGS_BEGIN = datetime(2026, 8, 24, 3, 12, tzinfo=_ZONE)
 _UPDATES = ("KB5900412", "KB5901877", "KB5903051")
 """Made-up numbers. The last one came in October."""
 _TRAFFIC = ("VHD.", "VMNetworkAdapter.")
-_LOW, _MEDIUM, _HIGH = 1000, 2000, 3000
+_LOW = 1000
+_MEDIUM = 2000
+_HIGH = 3000
 
 
 class Family(NamedTuple):
@@ -146,14 +149,16 @@ def add_vm(cluster: MadeUpCluster, family: Family, name: str, chance: random.Ran
 
 def add_problems(cluster: MadeUpCluster) -> None:
     """Add what nobody has tidied up. Besides, there is no witness, and ERP-DB only fits on the largest node."""
-    vms, files = {vm.name: vm for vm in cluster.vms}, cluster.volumes[2]
+    vms = {vm.name: vm for vm in cluster.vms}
+    files = cluster.volumes[2]
     taken = datetime(2025, 7, 4, 17, 42, tzinfo=_ZONE)
     vms["FILES1"].checkpoints = [Checkpoint("Before the share cleanup", taken, 0.24)]
     files.size_bytes = round(cluster.used_bytes(files) / 0.92 / (64 * GIB)) * 64 * GIB
     vms["PAYROLL"].properties["DvdDrives"] = [{"Path": r"C:\Install\payroll-2024.iso"}]
     vms["DC2"].host = vms["DC1"].host
     license_server = vms["CAD-LICENSE"]
-    license_server.is_clustered, license_server.disks = False, [Disk(None, 60 * GIB, 31 * GIB)]
+    license_server.is_clustered = False
+    license_server.disks = [Disk(None, 60 * GIB, 31 * GIB)]
     license_server.properties["Notes"] = "The license is tied to this server. Ask before you move it."
     vms["DEPOT-FILES"].properties["ReplicationMode"] = "Replica"
     for name in ("DEPOT-FILES", "INTRANET-OLD", "TEST4", "TEST9"):
@@ -162,7 +167,8 @@ def add_problems(cluster: MadeUpCluster) -> None:
 
 def live_until_october(cluster: MadeUpCluster, chance: random.Random) -> None:
     """Change the cluster as four weeks did: VMs came, went and grew, a drive wore out, and a node missed an update."""
-    vms, days = {vm.name: vm for vm in cluster.vms}, (_OCTOBER - _SEPTEMBER).days
+    vms = {vm.name: vm for vm in cluster.vms}
+    days = (_OCTOBER - _SEPTEMBER).days
     used_bytes = [cluster.used_bytes(volume) + int(days * volume.growth_bytes_per_day) for volume in cluster.volumes]
     cluster.collected = _OCTOBER
     cluster.vms.remove(vms["TEST9"])
@@ -170,7 +176,8 @@ def live_until_october(cluster: MadeUpCluster, chance: random.Random) -> None:
     for family, name in (("RDS", "RDS8"), ("APP", "APP10"), ("TEST", "TEST11")):
         add_vm(cluster, families[family], name, chance)
     vms["SQL2"].memory_bytes = 64 * GIB
-    checkpoint, scans = vms["FILES1"].checkpoints[0], vms["SCANS"].disks[1]
+    checkpoint = vms["FILES1"].checkpoints[0]
+    scans = vms["SCANS"].disks[1]
     vms["FILES1"].checkpoints = [checkpoint._replace(written_share=0.25)]
     vms["SCANS"].disks[1] = scans._replace(file_bytes=scans.file_bytes + 200 * GIB)
     for volume, used in zip(cluster.volumes, used_bytes, strict=True):

@@ -44,9 +44,9 @@ def with_tables(page: str) -> str:
     return MARKED.sub(_table, page)
 
 
-def _table(found: re.Match[str]) -> str:
-    table = TABLES[found["name"]](*found["words"].split())
-    return f"<!-- {found['mark']} -->\n\n{table}\n<!-- end of {found['mark']} -->"
+def _table(match: re.Match[str]) -> str:
+    table = TABLES[match["name"]](*match["words"].split())
+    return f"<!-- {match['mark']} -->\n\n{table}\n<!-- end of {match['mark']} -->"
 
 
 def main() -> int:

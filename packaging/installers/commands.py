@@ -21,7 +21,8 @@ def main(arguments: list[str], usage: str) -> int:
     if options.list:
         for target in TARGETS.values():
             reason = targets.unavailable_reason(target)
-            print_status(f"{target.name:9} {target.what}{f': unavailable, because {reason}' if reason else ''}")
+            remark = f": unavailable, because {reason}" if reason else ""
+            print_status(f"{target.name:9} {target.what}{remark}")
         return 0
     chosen = [target for target in TARGETS.values() if target.name in options.targets]
     if "all" in options.targets:

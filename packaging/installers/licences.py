@@ -37,7 +37,7 @@ def parts(folder: Path = FOLDER) -> tuple[Part, ...]:
     """Every part, as resources/licences/parts.toml names them."""
     with (folder / "parts.toml").open("rb") as file:
         listed = tomllib.load(file)["part"]
-    return tuple(Part(**{**one, "files": tuple(one.get("files", ()))}) for one in listed)
+    return tuple(Part(**{**entry, "files": tuple(entry.get("files", ()))}) for entry in listed)
 
 
 def debian_copyright() -> str:

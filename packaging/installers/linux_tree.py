@@ -52,8 +52,8 @@ def share(folder: Path, icons: Path, help_text: str) -> None:
 
 def released() -> str:
     """Return the date of the newest release in the metainfo, as YYYY-MM-DD."""
-    found = re.search(r'<release version="[^"]+" date="(\d{4}-\d{2}-\d{2})"', METAINFO.read_text(encoding="utf-8"))
-    return found.group(1) if found else datetime.date.today().isoformat()
+    match = re.search(r'<release version="[^"]+" date="(\d{4}-\d{2}-\d{2})"', METAINFO.read_text(encoding="utf-8"))
+    return match.group(1) if match else datetime.date.today().isoformat()
 
 
 def _copy(source: Path, destination: Path) -> None:

@@ -52,7 +52,7 @@ def _wrap(line: str) -> list[str]:
     """Wrap a line to terminal width, indenting the continuation to its last column of text."""
     if len(line) <= _WIDTH:
         return [line]
-    columns = [found.end() for found in re.finditer(r" {2,}", line)]
+    columns = [gap.end() for gap in re.finditer(r" {2,}", line)]
     indent = " " * min(columns[-1] if columns else 0, _WIDTH // 2)
     return textwrap.wrap(line, _WIDTH, subsequent_indent=indent, break_long_words=False, drop_whitespace=False)
 

@@ -20,10 +20,10 @@ MAINTAINER = "The hvgui authors <hvgui@users.noreply.github.com>"
 def version() -> str:
     """Return the version that `hvgui --version` prints."""
     text = (ROOT / "hvgui" / "__init__.py").read_text(encoding="utf-8")
-    found = re.search(r'^__version__ = "([^"]+)"', text, re.MULTILINE)
-    if found is None:
+    match = re.search(r'^__version__ = "([^"]+)"', text, re.MULTILINE)
+    if match is None:
         raise ValueError("hvgui/__init__.py has no __version__.")
-    return found.group(1)
+    return match.group(1)
 
 
 def dependencies() -> list[str]:

@@ -70,7 +70,7 @@ TARGETS = {
 def unavailable_reason(target: Target) -> str:
     """Return why a target can't be built on this machine and how to fix that, or an empty text if it can."""
     if sys.platform not in target.systems:
-        needed = " or ".join(SYSTEMS[one] for one in target.systems)
+        needed = " or ".join(SYSTEMS[system] for system in target.systems)
         here = SYSTEMS.get(sys.platform, platform.system())
         return f"it must be built on {needed}, and this is {here}. The workflow .github/workflows/build.yml builds it."
     missing = [f"{tool} ({source})" for tool, source in target.tools if shutil.which(tool) is None]

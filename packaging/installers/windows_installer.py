@@ -52,4 +52,6 @@ def definitions(payload: Path, icons: Path, output: Path, size_kib: int) -> list
 
 def _command() -> list[str]:
     """Return the makensis command, with warnings as errors and UTF-8 input."""
-    return ["makensis", "-V2", "-WX", "-INPUTCHARSET", "UTF8"] if os.name != "nt" else ["makensis", "-V2", "-WX"]
+    if os.name != "nt":
+        return ["makensis", "-V2", "-WX", "-INPUTCHARSET", "UTF8"]
+    return ["makensis", "-V2", "-WX"]

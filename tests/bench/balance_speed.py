@@ -1,6 +1,6 @@
-"""How fast plans are, in figures, and hbal beside them. Run by hand: `python tests/bench/balance_speed.py [part ...]`.
+"""Times plans of load balancing, and Ganeti's hbal beside them: `python tests/bench/balance_speed.py [part ...]`.
 
-Parts: `plans` (64 nodes x 1,280 VMs, 1,000 x 20,000; the best of three), `hbal` (hbal on drawn clusters of 64 and 200
+Parts: `plans` (64 nodes x 1,280 VMs, 1,000 x 20,000; the best of three), `hbal` (hbal on random clusters of 64 and 200
 nodes, which takes it minutes; prints rows for tests/data/hbal_verdicts.csv).
 """
 
@@ -29,38 +29,42 @@ DRAWN = ((64, 320, 1, None), (64, 320, 2, None), (200, 400, 1, None), (64, 1280,
 
 
 def plans() -> None:
-    """Whole plans of generated clusters, and bare descents of drawn, very uneven ones."""
+    """Time whole plans of generated clusters, and only the search on random, very uneven ones."""
     for nodes, vms in sized(((64, 1280), (1000, 20_000)), ((4, 12),)):
         cluster = Cluster(generate_cluster(nodes, vms, PROFILES["2022"]))
-        took = []
+        seconds = []
         for _ in range(3):
             began = time.perf_counter()
-            made = plan(cluster, usual_loads(cluster))
-            took.append(time.perf_counter() - began)
+            result = plan(cluster, usual_loads(cluster))
+            seconds.append(time.perf_counter() - began)
         say(
-            f"plan {nodes:>5} nodes x {vms:>6} VMs: {min(took):.2f} s, {len(made.moves)} moves in "
-            f"{made.rounds} rounds, score {made.score_before:.4f} -> {made.score_after:.4f}"
+            f"plan {nodes:>5} nodes x {vms:>6} VMs: {min(seconds):.2f} s, {len(result.moves)} moves in "
+            f"{result.rounds} rounds, score {result.score_before:.4f} -> {result.score_after:.4f}"
         )
-        of, took = population_of(hbal_cluster(nodes, vms, 1)), []
+        population = population_of(hbal_cluster(nodes, vms, 1))
+        seconds = []
         for _ in range(3):
-            place = ChangingOwners(of)
-            before, began = place.score(), time.perf_counter()
-            descent = Descent(place)
+            owners = ChangingOwners(population)
+            before = owners.score()
+            began = time.perf_counter()
+            descent = Descent(owners)
             descent.run()
-            took.append(time.perf_counter() - began)
-        say(f"     uneven: {min(took):.2f} s, {len(descent.steps)} moves, score {before:.4f} -> {place.score():.4f}")
+            seconds.append(time.perf_counter() - began)
+        say(
+            f"     uneven: {min(seconds):.2f} s, {len(descent.steps)} moves, score {before:.4f} -> {owners.score():.4f}"
+        )
 
 
 def hbal() -> None:
-    """hbal's verdicts, as rows of a CSV."""
+    """Print hbal's scores as rows of a CSV file."""
     program = shutil.which("hbal")
     if program is None:
         raise SystemExit("hbal is not installed (Debian: ganeti-htools)")
-    for nodes, vms, seed, most in DRAWN:
+    for nodes, vms, seed, max_moves in DRAWN:
         began = time.perf_counter()
         with tempfile.TemporaryDirectory() as folder:
-            found = run_hbal(program, hbal_cluster(nodes, vms, seed), Path(folder), most)
-        say(f"{nodes},{vms},{seed},{most or ''},{found.before},{found.after},{found.moves}")
+            result = run_hbal(program, hbal_cluster(nodes, vms, seed), Path(folder), max_moves)
+        say(f"{nodes},{vms},{seed},{max_moves or ''},{result.before},{result.after},{result.moves}")
         say(f"  took {time.perf_counter() - began:.0f} s")
 
 

@@ -27,12 +27,14 @@ from hvgui.lab.capacity.report import capacity_report
 def measure(vms: int, storage: str) -> None:
     """Print the times of the page and of its options, and the longest time in which Cancel would wait."""
     world = Lab.new(nodes=min(15, max(3, vms // 30)), vms=vms, storage=storage).world
-    question, began = CapacityQuestion(growth_percent=20), time.process_time()
+    question = CapacityQuestion(growth_percent=20)
+    began = time.process_time()
     capacity_report(world.cluster, 0, question)
     moments = [time.process_time()]
     options = capacity_options(world, question, (), lambda _: moments.append(time.process_time()))
     longest = max(later - earlier for earlier, later in pairwise((*moments, time.process_time())))
-    page, rest = moments[0] - began, time.process_time() - moments[0]
+    page = moments[0] - began
+    rest = time.process_time() - moments[0]
     say(f"{vms:,} VMs, {storage}: page {page:.2f} s, {len(options)} options {rest:.1f} s")
     say(f"  longest step {longest:.2f} s")
 

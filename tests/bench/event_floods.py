@@ -29,7 +29,10 @@ from written_logs import WrittenLogs
 
 _WEEK_SECONDS = 7 * 86_400
 _COLLECTED = datetime(2026, 11, 9, tzinfo=UTC)
-_TOLD_SECONDS, _REPORT_BYTES, _FRAME_MS, _HELD_MS = 3.0, 1_000_000, 16.0, 100.0
+_REPORT_SECONDS = 3.0
+_REPORT_BYTES = 1_000_000
+_FRAME_MS = 16.0
+_HELD_MS = 100.0
 
 
 def write_crash_loop(path: Path, crashes: int) -> None:
@@ -58,7 +61,7 @@ def measure_report(folder: Path) -> bool:
     size_bytes = (folder / "loop.html").stat().st_size
     lines = text.getvalue().count("\n")
     say(f"{crashes:,} crashes are told in {seconds:.2f} s: {lines} lines, and a report of {size_bytes // 1000} kB")
-    return seconds < _TOLD_SECONDS and size_bytes < _REPORT_BYTES
+    return seconds < _REPORT_SECONDS and size_bytes < _REPORT_BYTES
 
 
 def _took_ms(app: Opened, act: Callable[[], object]) -> float:
@@ -95,7 +98,8 @@ def measure_window(folder: Path) -> bool:
         steps = range(0, bar.maximum(), max(1, bar.maximum() // 500))
         # Each frame is a jump to rows that were never shown, as when the thumb is dragged.
         frames_ms = sorted(_took_ms(app, lambda value=value: bar.setValue(value)) for value in steps)
-        median, p99 = frames_ms[len(frames_ms) // 2], frames_ms[len(frames_ms) * 99 // 100]
+        median = frames_ms[len(frames_ms) // 2]
+        p99 = frames_ms[len(frames_ms) * 99 // 100]
         say(f"{rows:,} events, a frame: median {median:.1f}, p99 {p99:.1f}, max {frames_ms[-1]:.1f} ms")
         held_ms = [_took_ms(app, lambda: events.tools.search.setText("fatal"))]
         while events.model.rowCount() == rows:

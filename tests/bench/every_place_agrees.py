@@ -26,24 +26,26 @@ from tight_clusters import tight_cluster
 
 def main() -> int:
     """Compare them all. Return 1 if a place differs."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--clusters", type=int, default=2000)
-    options.add_argument("--less", type=int, default=20)
-    options.add_argument("--first", type=int, default=0)
-    asked = options.parse_args()
-    began, wrong, colors = time.process_time(), 0, Counter[str]()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--clusters", type=int, default=2000)
+    parser.add_argument("--less", type=int, default=20)
+    parser.add_argument("--first", type=int, default=0)
+    options = parser.parse_args()
+    began = time.process_time()
+    wrong = 0
+    colors = Counter[str]()
     with tempfile.TemporaryDirectory() as name:
-        for seed in range(asked.first, asked.first + asked.clusters):
+        for seed in range(options.first, options.first + options.clusters):
             lab = Lab(tight_cluster(seed)) if seed % 2 else lab_of(drawn_inventory(seed), Path(name))
             colors[quick_places(lab)["the overview"].color.name.lower()] += 1
             faults = list(disagreements(lab))
-            if seed % 2 == 0 and seed - asked.first < 2 * asked.less:
+            if seed % 2 == 0 and seed - options.first < 2 * options.less:
                 faults += better_with_less(drawn_inventory(seed), Path(name), in_depth=True)
             wrong += bool(faults)
             for fault in faults:
                 say(f"cluster {seed}: {fault}")
     say(", ".join(f"{color}: {count:,}" for color, count in colors.most_common()))
-    say(f"{asked.clusters:,} clusters in {time.process_time() - began:.0f} s of processor time, {wrong} disagree")
+    say(f"{options.clusters:,} clusters in {time.process_time() - began:.0f} s of processor time, {wrong} disagree")
     return int(wrong > 0)
 
 

@@ -31,7 +31,9 @@ from hvgui.real_cluster.powershell.full_reading_plan import collected_inventory
 from powershell_program import POWERSHELL
 
 NODES, VMS, OPERATION_MS = sized((16, 500, 50), (1, 2, 0))
-MAX_TREE_SECONDS, MAX_STEP_OPERATIONS, MAX_SHARE = 10, 40, 0.5
+MAX_TREE_SECONDS = 10
+MAX_STEP_OPERATIONS = 40
+MAX_SHARE = 0.5
 
 
 def _report(what: str, seconds: float, cluster: CountedCluster) -> int:

@@ -47,7 +47,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from stepped_source import SteppedSource
 
-QUIET_SECONDS, MIGRATION_EVERY_SECONDS = sized(60, 10), 300
+QUIET_SECONDS = sized(60, 10)
+MIGRATION_EVERY_SECONDS = 300
 READING_SECONDS, WEEK_STEP_SECONDS = 5, 300
 TEN_GIGABIT = 1.25e9
 _BEAT_MS = 50
@@ -65,7 +66,9 @@ class PlayedSource:
         self._thread = threading.Thread(target=self._deliver_the_rest)
 
     def now_ms(self) -> int:
-        return self._first_ms + (0 if self._began is None else round(1000 * _SPEED * (time.monotonic() - self._began)))
+        if self._began is None:
+            return self._first_ms
+        return self._first_ms + round(1000 * _SPEED * (time.monotonic() - self._began))
 
     def start(self, deliver: Callable[[SourceMessage], None]) -> None:
         self._deliver = deliver
@@ -101,7 +104,8 @@ def measure_source(record: ClusterRecord, seconds: int) -> tuple[PlayedSource, f
     """Print the queries, and return the readings with the processor seconds for making them of the script's lines."""
     from scripted_cluster import QUERIES, ScriptedCluster  # noqa: PLC0415  worker processes import this file too
 
-    cluster, chance = ScriptedCluster(SimulatedCluster(record)), Random(1)
+    cluster = ScriptedCluster(SimulatedCluster(record))
+    chance = Random(1)
     messages: list[tuple[int, SourceMessage]] = []
     spent_seconds = 0.0
 
@@ -119,15 +123,18 @@ def measure_source(record: ClusterRecord, seconds: int) -> tuple[PlayedSource, f
     cluster.read()
     cluster.asked.clear()
     # The source calls the simulation for a full reading.
-    cluster.source.work, cluster.collect = timed(cluster.source.work, 1), timed(cluster.collect, -1)
+    cluster.source.work = timed(cluster.source.work, 1)
+    cluster.collect = timed(cluster.collect, -1)
     cluster.pass_seconds(QUIET_SECONDS)
-    of_nodes, of_cluster = Counter[str](), 0
+    queries_by_node = Counter[str]()
+    cluster_queries = 0
     for _, question in cluster.asked:
         if question.part in (Part.CLUSTER, Part.STORAGE):
-            of_cluster += len(QUERIES[question.part.value])
+            cluster_queries += len(QUERIES[question.part.value])
         else:
-            of_nodes[question.computer] += len(QUERIES[question.part.value])
-    say(f"queries in {QUIET_SECONDS} quiet seconds: at most {max(of_nodes.values())} per node, and {of_cluster} to one")
+            queries_by_node[question.computer] += len(QUERIES[question.part.value])
+    node_queries = max(queries_by_node.values())
+    say(f"queries in {QUIET_SECONDS} quiet seconds: at most {node_queries} per node, and {cluster_queries} to one")
     for second in range(seconds - QUIET_SECONDS):
         if second % MIGRATION_EVERY_SECONDS == 0:
             migrate(cluster.simulated, chance)
@@ -155,7 +162,8 @@ def measure_window(source: PlayedSource, seconds: int, source_seconds: float, fo
 
     application = QApplication.instance() or QApplication(sys.argv[:1])
     prepare(application)
-    app, session = Application(application), FollowedSession(source, folder / "window.hvrec")
+    app = Application(application)
+    session = FollowedSession(source, folder / "window.hvrec")
     try:
         session.start()
         session.connected.result()
@@ -163,14 +171,17 @@ def measure_window(source: PlayedSource, seconds: int, source_seconds: float, fo
         app.window.show()
         app.show_opened(Opened(session))
         let_pass(15)  # The window goes on loading for a while.
-        beats, timer = [(time.perf_counter(), time.thread_time())], QTimer()
+        beats = [(time.perf_counter(), time.thread_time())]
+        timer = QTimer()
         timer.timeout.connect(lambda: beats.append((time.perf_counter(), time.thread_time())))
         timer.start(_BEAT_MS)
-        began, workers_began = time.process_time(), _seconds_of_workers()
+        began = time.process_time()
+        workers_began = _seconds_of_workers()
         source.play()
         let_pass(seconds)
         timer.stop()
-        own, workers = time.process_time() - began, _seconds_of_workers() - workers_began
+        own = time.process_time() - began
+        workers = _seconds_of_workers() - workers_began
         if session.following.trouble or session.following.why_not_recording:
             raise RuntimeError(session.following)
     finally:
@@ -203,7 +214,9 @@ def measure_memory(record: ClusterRecord, days: int, readings_a_day: int, record
     kept, which would hide a leak per reading.
     With the window, the count swings with a cache that is emptied every few full readings, so compare several days.
     """
-    simulated, chance, blocks = SimulatedCluster(record), Random(1), []
+    simulated = SimulatedCluster(record)
+    chance = Random(1)
+    blocks = []
     source = SteppedSource(simulated)
     session = FollowedSession(source, recording)
     with ExitStack() as closing:
@@ -242,7 +255,8 @@ def _open_window(session: FollowedSession, closing: ExitStack) -> Callable[[], o
 
     application = QApplication.instance() or QApplication(sys.argv[:1])
     prepare(application)
-    app, loop = Application(application), QEventLoop()
+    app = Application(application)
+    loop = QEventLoop()
     closing.callback(app.close)
     closing.callback(app.window.close)
     app.window.resize(1280, 800)
@@ -260,7 +274,9 @@ def _open_window(session: FollowedSession, closing: ExitStack) -> Callable[[], o
 
 def _resident_bytes() -> int:
     statm = Path("/proc/self/statm")
-    return int(statm.read_text().split()[1]) * mmap.PAGESIZE if statm.exists() else 0
+    if statm.exists():
+        return int(statm.read_text().split()[1]) * mmap.PAGESIZE
+    return 0
 
 
 def main() -> None:

@@ -1,9 +1,9 @@
-"""Milliseconds a frame for each panel of graphs, and what feeding their history costs. Run by hand:
+"""Times a frame of each panel of graphs, and adding samples to their history. Run by hand:
 
     python tests/bench/graph_speed.py [--seconds 3] [--vms 8000] [--nodes 64]
 
-Prints for each panel the mean and the greatest time of a refresh with its repaint, at 15 refreshes a second the share
-of the main thread that this takes, and for the history the time a frame of figures takes (one sample, and sixty).
+Prints for each panel the mean and the longest time of a refresh with its repaint, and the share of the main thread
+that 15 refreshes a second take. For the history, it prints the time to add one sample, and sixty.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from scripted_session import Script, ScriptedSession, live_task, play, sample
 
 
 def timed(work: Callable[[], object], seconds: float) -> tuple[float, float]:
-    """Mean and greatest time of one call in milliseconds, repeated for so long."""
+    """Repeat a call for some seconds, and return its mean and its longest time in milliseconds."""
     spans = []
     end = time.perf_counter() + seconds
     while not spans or time.perf_counter() < end:
@@ -46,7 +46,7 @@ def timed(work: Callable[[], object], seconds: float) -> tuple[float, float]:
 
 
 def redraw(panel: GraphPanel) -> Callable[[], None]:
-    """A refresh and the repaint that follows it."""
+    """Return a function that refreshes and repaints the panel."""
 
     def once() -> None:
         panel.refresh()
@@ -57,17 +57,18 @@ def redraw(panel: GraphPanel) -> Callable[[], None]:
 
 
 def panels(seconds: float) -> None:
-    """Each panel at 1000 x 700 with an hour of figures behind it."""
-    session, past = ScriptedSession(), sized(3600, 5)
+    """Time each panel at 1000 x 700 pixels, with an hour of history."""
+    session = ScriptedSession()
+    past = sized(3600, 5)
     bridge = Bridge(session)
     history_of(bridge)
     play(bridge, session, (Frame(n * NANOSECONDS, Pace(), samples=(sample(n * NANOSECONDS),)) for n in range(past)))
     play(bridge, session, Script(live_task(), begin_ns=past * NANOSECONDS, frames_a_second=sized(30, 1)).frames())
-    made = {
+    panel_by_name = {
         "node": NodePanel(bridge, NodeId(0)),
         "VM": VmPanel(bridge, VmId(0)),
     }
-    for name, panel in made.items():
+    for name, panel in panel_by_name.items():
         panel.resize(1000, 700)
         panel.show()
         for _ in range(sized(20, 2)):
@@ -80,10 +81,10 @@ def panels(seconds: float) -> None:
 
 
 def feeding(vms: int, nodes: int, seconds: float) -> None:
-    """What a frame's samples cost the history."""
+    """Time adding samples to the history."""
     history = MetricHistory(4, vms)
-    one = sample(0, nodes, vms)
-    columns = (one.vm_cpu_share, one.vm_cpu_wanted_share, one.vm_memory_bytes, one.vm_memory_demand_bytes)
+    first = sample(0, nodes, vms)
+    columns = (first.vm_cpu_share, first.vm_cpu_wanted_share, first.vm_memory_bytes, first.vm_memory_demand_bytes)
     moment = [0.0]
 
     def second() -> None:
@@ -97,7 +98,7 @@ def feeding(vms: int, nodes: int, seconds: float) -> None:
 
 
 def main() -> None:
-    """All figures."""
+    """Measure the panels and the history."""
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--seconds", type=float, default=3.0, help="how long each figure is measured")
     parser.add_argument("--vms", type=int, default=8000)

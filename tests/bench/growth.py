@@ -1,9 +1,9 @@
-"""What grows faster than the cluster? Every fault, repair, drain, mass start and undo in clusters of three sizes.
+"""What grows faster than the cluster? Times every fault, repair, drain, mass start and undo at three sizes.
 
-Run by hand: `python tests/bench/growth.py [case ...] [--vms 100 1000 8000] [--limit 120]`. Prints for each case the
-processor seconds, the longest single step in milliseconds (nobody is heard before it has ended), and in brackets how
-many times more than linear growth would give, reckoned from the size before. A case that takes longer than the limit
-(processor seconds) is broken off.
+Run by hand: `python tests/bench/growth.py [case ...] [--vms 100 1000 8000] [--limit 120]`. For each case, it prints the
+processor time, and the longest single step, during which the engine takes no request. In brackets is how many times
+longer it takes than linear growth from the previous size would give. A case is aborted at the limit, which is in
+seconds of processor time.
 """
 
 from __future__ import annotations
@@ -31,23 +31,23 @@ NODES = {100: 4, 1000: 16, 8000: 64}
 
 
 class Spent(NamedTuple):
-    """What a case took: processor seconds, and the longest step without a look at the clock."""
+    """The processor time of a case, and that of its longest step."""
 
     seconds: float
     longest_seconds: float
     is_whole: bool
-    """False: it was broken off."""
+    """False: it was aborted."""
 
 
 UNDO = "undo while a SAN fails"
-"""How long whoever asks waits for the answer: the one figure here that is no processor time."""
+"""This case measures how long the user waits, so it's the only one in elapsed time."""
 
 
 def measured(job: tuple[str, int, float]) -> Spent:
-    """A case at one size."""
+    """Measure a case at one size."""
     case, vms, limit_seconds = job
     if case == UNDO:
-        return _undone(vms)
+        return _measure_undo(vms)
     course = CaseRun(lab_of(case, _nodes(vms), vms), limit_seconds)
     is_whole = True
     try:
@@ -61,12 +61,12 @@ def _nodes(vms: int) -> int:
     return NODES.get(vms, max(2, vms // 100))
 
 
-def _undone(vms: int) -> Spent:
-    """A SAN fails, time runs as fast as it can until the first VM is lost, and somebody thinks better of it."""
+def _measure_undo(vms: int) -> Spent:
+    """Let a SAN fail, run at full speed until the first VM is lost, and time the undo."""
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         session = Session.new(lab_of(UNDO, _nodes(vms), vms), path=Path(folder) / "undo.hvlab")
         session.start()
-        # The first journey into the past waits for its process to start.
+        # The first undo has to start its worker process.
         session.submit(ShutDownVm(VmId(0))).result()
         assert session.undo().result().accepted
         session.submit(FailSan(SAN)).result()
@@ -81,7 +81,7 @@ def _undone(vms: int) -> Spent:
         return Spent(took, took, True)
 
 
-def _told(spent: Spent, before: Spent | None, growth: float) -> str:
+def _cell_text(spent: Spent, before: Spent | None, growth: float) -> str:
     times = ""
     if before is not None and before.is_whole:
         times = f"({spent.seconds / (growth * before.seconds):.1f}x)"
@@ -91,31 +91,31 @@ def _told(spent: Spent, before: Spent | None, growth: float) -> str:
 
 def main() -> None:
     """Measures the cases named, or all, each in a process of its own."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("cases", nargs="*", metavar="case", help=f"of: {', '.join([*CASES, UNDO])}")
-    options.add_argument("--vms", type=int, nargs="+", default=list(NODES))
-    options.add_argument("--limit", type=float, default=120.0)
-    asked = options.parse_args()
-    sys.stdout.write(f"{'':32}" + "".join(f"{f'{vms:,} VMs':>31}" for vms in asked.vms) + "\n")
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("cases", nargs="*", metavar="case", help=f"of: {', '.join([*CASES, UNDO])}")
+    parser.add_argument("--vms", type=int, nargs="+", default=list(NODES))
+    parser.add_argument("--limit", type=float, default=120.0)
+    options = parser.parse_args()
+    sys.stdout.write(f"{'':32}" + "".join(f"{f'{vms:,} VMs':>31}" for vms in options.vms) + "\n")
     context = multiprocessing.get_context("spawn")
-    for case in asked.cases or [*CASES, UNDO]:
+    for case in options.cases or [*CASES, UNDO]:
         sys.stdout.write(f"{case:32}")
         before: tuple[int, Spent] | None = None
-        for vms in asked.vms:
+        for vms in options.vms:
             # Not a pool's worker: those may have no children, and a session has some.
-            with context.Pool(1) if case != UNDO else _Here() as pool:
-                spent = pool.apply(measured, ((case, vms, asked.limit),))
+            with context.Pool(1) if case != UNDO else _InThisProcess() as pool:
+                spent = pool.apply(measured, ((case, vms, options.limit),))
             growth = vms / before[0] if before else 1.0
-            sys.stdout.write(f"{_told(spent, before[1] if before else None, growth):>31}")
+            sys.stdout.write(f"{_cell_text(spent, before[1] if before else None, growth):>31}")
             sys.stdout.flush()
             before = (vms, spent)
         sys.stdout.write("\n")
 
 
-class _Here:
-    """In this process, in the place of a pool."""
+class _InThisProcess:
+    """Has the interface of a pool, but works in this process."""
 
-    def __enter__(self) -> _Here:
+    def __enter__(self) -> _InThisProcess:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -46,7 +46,8 @@ def troubled(record: ClusterRecord) -> ClusterRecord:
 
 def measure(name: str, record: ClusterRecord) -> None:
     """Print the times of the first look and of the complete check."""
-    world, began = new_world(record), time.process_time()
+    world = new_world(record)
+    began = time.process_time()
     first = first_look(world.cluster)
     moments = [time.process_time()]
     report = check_health(world, lambda _: moments.append(time.process_time()))

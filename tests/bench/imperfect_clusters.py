@@ -54,25 +54,28 @@ def tour_of(seed: int, shares: int, application: QApplication) -> Tour:
 
 def main() -> int:
     """Run them all. Return 1 if something went wrong."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--clusters", type=int, default=200)
-    options.add_argument("--first", type=int, default=0)
-    options.add_argument("--shares", type=int, default=1, help="give each cluster only one of N shares of the tour")
-    asked = options.parse_args()
-    home, application = PrivateHome(), QApplication.instance() or QApplication([])
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--clusters", type=int, default=200)
+    parser.add_argument("--first", type=int, default=0)
+    parser.add_argument("--shares", type=int, default=1, help="give each cluster only one of N shares of the tour")
+    options = parser.parse_args()
+    home = PrivateHome()
+    application = QApplication.instance() or QApplication([])
     prepare(application)
     qInstallMessageHandler(lambda _kind, _context, text: None if text.startswith("This plugin") else say(f"Qt: {text}"))
-    began, wrong, counts = time.perf_counter(), 0, Counter[str]()
-    for seed in range(asked.first, asked.first + asked.clusters):
-        tour = tour_of(seed, asked.shares, application)
+    began = time.perf_counter()
+    wrong = 0
+    counts = Counter[str]()
+    for seed in range(options.first, options.first + options.clusters):
+        tour = tour_of(seed, options.shares, application)
         home.empty()
         counts += tour.counts
         wrong += bool(tour.faults)
-        said = ", ".join(f"{count} {what}" for what, count in tour.counts.items())
-        say(f"cluster {seed}: {said}" + "".join(f"\nFAULT in {fault}" for fault in tour.faults))
+        counts_text = ", ".join(f"{count} {what}" for what, count in tour.counts.items())
+        say(f"cluster {seed}: {counts_text}" + "".join(f"\nFAULT in {fault}" for fault in tour.faults))
     home.remove()
     say(", ".join(f"{count:,} {what}" for what, count in sorted(counts.items())))
-    say(f"{asked.clusters} clusters in {time.perf_counter() - began:.0f} s: {wrong} went wrong")
+    say(f"{options.clusters} clusters in {time.perf_counter() - began:.0f} s: {wrong} went wrong")
     return 1 if wrong else 0
 
 

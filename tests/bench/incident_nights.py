@@ -28,10 +28,10 @@ def compare_logs(seeds: range) -> set[int]:
     for seed in seeds:
         night = SeededNight(seed).run()
         for handicap in HANDICAPS:
-            told = told_by_logs(night, handicap)
-            if not has_known_cause(told):
+            happened = told_by_logs(night, handicap)
+            if not has_known_cause(happened):
                 unknown[handicap][night.kind] += 1
-            for fault in faults_from_logs(night, told, handicap):
+            for fault in faults_from_logs(night, happened, handicap):
                 wrong_seeds.add(seed)
                 say(f"seed {seed} ({night.kind}; {handicap}): {fault}")
     for handicap, counts in unknown.items():

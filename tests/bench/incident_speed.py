@@ -1,4 +1,4 @@
-"""Measures how long Windows' events of 500 VMs take to be told: `python tests/bench/incident_speed.py`.
+"""Times finding the incidents in Windows' events of 500 VMs: `python tests/bench/incident_speed.py`.
 
 The goals are 2 s for a week with 100,000 events, and twelve times as long for ten times as many.
 """
@@ -26,7 +26,8 @@ EVENTS_PER_CRASH = 2_000
 
 def busy_week(event_count: int) -> WrittenLogs:
     """Return moves, stops, pauses and crashes. More events have more of each."""
-    chance, logs = Random(1), WrittenLogs(" ".join(NODES), WEEK_SECONDS)
+    chance = Random(1)
+    logs = WrittenLogs(" ".join(NODES), WEEK_SECONDS)
     owners = {f"VM{number}": NODES[number % len(NODES)] for number in range(500)}
     names = list(owners)
     turns = event_count // EVENTS_PER_CRASH
@@ -36,7 +37,8 @@ def busy_week(event_count: int) -> WrittenLogs:
         pairs = ((turn + 1) * EVENTS_PER_CRASH - logs.count) // 2
         for pair in range(pairs):
             seconds = turn * turn_seconds + 600 + (turn_seconds - 700) * pair / pairs
-            vm, target = chance.choice(names), chance.choice(NODES)
+            vm = chance.choice(names)
+            target = chance.choice(NODES)
             if pair % 2:
                 logs.add(seconds, f"{owners[vm]} {target}", 1641, vm, owners[vm], target)
                 owners[vm] = target
@@ -72,7 +74,8 @@ def processor_seconds(logs: WrittenLogs) -> float:
 def main() -> int:
     """Return 1 if a goal is missed."""
     event_count = sized(100_000, EVENTS_PER_CRASH)
-    small, large = busy_week(event_count), busy_week(10 * event_count)
+    small = busy_week(event_count)
+    large = busy_week(10 * event_count)
     gc.collect()
     gc.freeze()
     # Both sizes get the same amount of work around the same time, so that other programs disturb them alike.

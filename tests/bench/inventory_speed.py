@@ -26,12 +26,15 @@ from made_up.measurements import history, migration_events, samples
 from made_up.sections import inventory
 from measuring import say, sized
 
-VMS, NODES, TURNS = sized(500, 8), sized(16, 2), sized(4, 1)
+VMS = sized(500, 8)
+NODES = sized(16, 2)
+TURNS = sized(4, 1)
 
 
 def large_inventory() -> str:
     """Return the text of the inventory, with indentation."""
-    chance, cpu = random.Random(1), Cpu("Intel(R) Xeon(R) Gold 6338 CPU @ 2.00GHz", "GenuineIntel", 32)
+    chance = random.Random(1)
+    cpu = Cpu("Intel(R) Xeon(R) Gold 6338 CPU @ 2.00GHz", "GenuineIntel", 32)
     hosts = [Host(f"HV{number:02}", cpu, TIB, RELEASES["2022"], drives=["OK"] * 12) for number in range(NODES)]
     volumes = [Volume(f"Volume{number}", 10 * TIB, GIB, 2 * GIB) for number in range(2 * NODES)]
     vms = [
@@ -76,7 +79,8 @@ def open_in_window(path: str) -> None:
         say(f"{time.thread_time() - began:.2f} s from the file to an open lab")
         return opened
 
-    open_lab, opening.open_lab = opening.open_lab, timed_open_lab
+    open_lab = opening.open_lab
+    opening.open_lab = timed_open_lab
     application = QApplication([])
     prepare(application)
     app = Application(application)
@@ -108,4 +112,7 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    open_in_window(sys.argv[1]) if sys.argv[1:] else main()
+    if sys.argv[1:]:
+        open_in_window(sys.argv[1])
+    else:
+        main()

@@ -1,9 +1,9 @@
 """Kills a busy session at random moments and opens its lab again: `python tests/bench/kills.py [--kills 500]`.
 
-Each round: a process plays the article's lab, asks for things one after the other, undoes, redoes, looks back, goes on
-from the past and switches branches; it writes down each receipt as it comes. At a random moment it is killed without
-warning. Then the lab is opened: every acknowledged command has to be in the journal with its words, and every branch
-has to replay to the states and events kept. Every few rounds a new lab is begun. Exit code 1 if anything was lost.
+In each round, a process runs the test lab, makes requests, undoes, redoes, shows the past, and creates and switches
+branches. It prints the number of each accepted command, and is killed at a random moment. Then the lab is opened: every
+acknowledged command has to be in the journal, and every branch has to replay to its stored states and events. Every few
+rounds begin with a new lab. The exit code is 1 if anything was lost.
 """
 
 from __future__ import annotations
@@ -35,14 +35,13 @@ ROUNDS_A_LAB = 20
 
 
 def busy(path: Path, seed: int) -> None:
-    """What is killed: asks without end, and writes a line for each receipt."""
-
+    """Make requests until the process is killed, and print the number of each accepted one."""
     dice = random.Random(seed)
     session = Session.open(path) if path.exists() else Session.new(sample("article-lab"), seed=seed, path=path)
     session.start()
     session.set_speed(100.0)
-    asks: list[Request] = [kind(VmId(vm)) for kind in (PauseVm, ResumeVm, StartVm, TurnOffVm) for vm in (0, 1, 3)]
-    asks += [
+    requests: list[Request] = [kind(VmId(vm)) for kind in (PauseVm, ResumeVm, StartVm, TurnOffVm) for vm in (0, 1, 3)]
+    requests += [
         kind(VmId(vm), NodeId(node)) for kind in (LiveMigrate, QuickMigrate) for vm in (0, 1, 3) for node in (0, 1)
     ]
     session.look_at(0).result()
@@ -56,7 +55,7 @@ def busy(path: Path, seed: int) -> None:
             branches = len(frame.timeline.branches) if frame.timeline is not None else branches
         chance = dice.random()
         if chance < 0.85:
-            receipt = session.submit(dice.choice(asks)).result()
+            receipt = session.submit(dice.choice(requests)).result()
             if receipt.accepted:
                 print(receipt.command, flush=True)  # noqa: T201
         elif chance < 0.9:
@@ -74,7 +73,7 @@ def busy(path: Path, seed: int) -> None:
 
 
 def killed(path: Path, seed: int, dice: random.Random) -> list[int]:
-    """Runs one busy process and kills it; gives the numbers that were acknowledged."""
+    """Run one busy process and kill it. Return the numbers of the commands that were acknowledged."""
     with subprocess.Popen(
         [sys.executable, __file__, "--busy", str(path), "--seed", str(seed)],
         stdout=subprocess.PIPE,
@@ -111,7 +110,8 @@ def main() -> int:
         path = Path(folder)
         for kill in range(options.kills):
             if kill % ROUNDS_A_LAB == 0:
-                path, seen = Path(folder) / f"{kill}.hvlab", set()
+                path = Path(folder) / f"{kill}.hvlab"
+                seen = set()
             numbers = killed(path, options.seed * 100_003 + kill, dice)
             acknowledged += len(numbers)
             seen.update(numbers)
@@ -122,11 +122,11 @@ def main() -> int:
             with contextlib.closing(sqlite3.connect(f"{path.as_uri()}?mode=ro", uri=True)) as connection:
                 journal = {number for (number,) in connection.execute("SELECT number FROM command")}
             lost += len(seen - journal)
-            found = verify(path)
-            branches += len(found.branches)
-            if not found.agrees:
+            verification = verify(path)
+            branches += len(verification.branches)
+            if not verification.agrees:
                 differing += 1
-                print(f"kill {kill}: {found.difference}")  # noqa: T201
+                print(f"kill {kill}: {verification.difference}")  # noqa: T201
             if kill % 50 == 49:
                 print(f"{kill + 1} kills, {acknowledged} acknowledged, {lost} lost, {differing} differ", flush=True)  # noqa: T201
     print(  # noqa: T201

@@ -1,11 +1,10 @@
-"""A week in one lab file: `python tests/bench/lab_size.py [--days 7] [--sample r2-maximum] [--an-hour 12]`, or a year
-of its graphs alone: `--figures 365`.
+"""Measures a lab file with a week in it: `python tests/bench/lab_size.py [--days 7] [--sample r2-maximum]`.
 
-A cluster of 1,000 VMs is played as fast as it goes, with live migrations every hour, through the session's own loop and
-keeper. Printed: the file's size by table, seconds to open it, seconds to look at moments of the past, seconds to read
-the figures back. The clock is the real one: checkpoints lie where the engine's work asks for them.
+A cluster of 1,000 VMs runs at full speed, with `--an-hour` live migrations per hour, and is saved as a session would.
+It prints the file's size by table, and the seconds to open it, to show past moments, and to read its metrics. Saved
+states are spaced by the real clock, as in a session.
 
-With `--figures`, one hour is lived, and its figures are told to the keeper over and over for so many days.
+With `--figures 365`, it only measures the graphs: one simulated hour's samples are stored over and over for 365 days.
 """
 
 from __future__ import annotations
@@ -42,28 +41,28 @@ LOOKS = sized(60, 1)
 PIECE_SECONDS = 0.05
 
 
-def lived(path: Path, name: str, days: float, an_hour: int) -> None:
-    """Lives the days, an hour at a time, as the engine's loop does but without rests."""
+def simulate_days(path: Path, name: str, days: float, an_hour: int) -> None:
+    """Simulate and save the days, an hour at a time, as the engine's loop does but without pauses."""
     dice = random.Random(5)
     world = new_world(sample(name), seed=1)
     autosave = Autosave(LabFile.create(path, name="A week", seed=1), None, time.monotonic)
-    telling = OutboxSink(Outbox(), autosave, time.monotonic)
+    sink = OutboxSink(Outbox(), autosave, time.monotonic)
     autosave.save_state(world)
     for hour in range(round(days * 24)):
         for _ in range(an_hour):
-            ask(world, autosave, telling, dice)
+            migrate_one(world, autosave, sink, dice)
         until_ns = (hour + 1) * 3_600 * NANOSECONDS
         while world.now_ns < until_ns:
             began = time.thread_time()
-            run.advance_to(world, until_ns, telling, lambda began=began: time.thread_time() - began > PIECE_SECONDS)
-            run.advance_to(world, world.now_ns, telling)
+            run.advance_to(world, until_ns, sink, lambda began=began: time.thread_time() - began > PIECE_SECONDS)
+            run.advance_to(world, world.now_ns, sink)
             autosave.worked(time.thread_time() - began)
             autosave.keep_up(world, is_idle=False)
     autosave.close(world)
 
 
 class Hour(Silent):
-    """Keeps the figures of every minute."""
+    """A sink that keeps a sample of every minute."""
 
     def __init__(self) -> None:
         self.samples: list[MetricsSample] = []
@@ -74,9 +73,10 @@ class Hour(Silent):
             self.samples.append(metrics_sample(world))
 
 
-def told_of_figures(path: Path, name: str, days: int) -> None:
-    """Keeps the figures of so many days, and prints how the file grows."""
-    world, hour = new_world(sample(name), seed=1), Hour()
+def store_samples(path: Path, name: str, days: int) -> None:
+    """Store the samples of so many days, and print how the file grows."""
+    world = new_world(sample(name), seed=1)
+    hour = Hour()
     run.advance_to(world, 3_600 * NANOSECONDS, hour)
     file = LabFile.create(path, name="A year", seed=1)
     autosave = Autosave(file, None, lambda: 0.0)
@@ -96,8 +96,8 @@ def told_of_figures(path: Path, name: str, days: int) -> None:
     file.close()
 
 
-def ask(world: World, autosave: Autosave, telling: OutboxSink, dice: random.Random) -> None:
-    """One live migration of a VM that can be migrated now."""
+def migrate_one(world: World, autosave: Autosave, sink: OutboxSink, dice: random.Random) -> None:
+    """Start the live migration of a random VM that can be migrated now."""
     running = [vm for vm in world.cluster.vms.values() if vm.state is VmState.RUNNING]
     for _ in range(20):
         vm = dice.choice(running)
@@ -105,14 +105,14 @@ def ask(world: World, autosave: Autosave, telling: OutboxSink, dice: random.Rand
         if blockers(request.check(world.cluster)):
             continue
         title = request.title(world.cluster)
-        run.apply(world, request, telling)
+        run.apply(world, request, sink)
         autosave.command(world.now_ns, request, title)
-        run.advance_to(world, world.now_ns, telling)
+        run.advance_to(world, world.now_ns, sink)
         return
 
 
 def sizes(path: Path) -> dict[str, tuple[int, int]]:
-    """Rows and bytes of each table's contents."""
+    """Return the rows and the bytes of each table's contents."""
     columns = {
         "checkpoint": "world",
         "sample": "columns",
@@ -128,7 +128,7 @@ def sizes(path: Path) -> dict[str, tuple[int, int]]:
 
 
 def main() -> None:
-    """Lives the days and prints the figures."""
+    """Simulate the days and print the results."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--days", type=float, default=7.0)
     parser.add_argument("--sample", default="r2-maximum")
@@ -138,11 +138,11 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "week.hvlab"
         if options.figures:
-            told_of_figures(path, options.sample, options.figures)
+            store_samples(path, options.sample, options.figures)
             return
         began = time.perf_counter()
-        lived(path, options.sample, options.days, options.an_hour)
-        print(f"{options.days:g} days of {options.sample} lived in {time.perf_counter() - began:.0f} s")  # noqa: T201
+        simulate_days(path, options.sample, options.days, options.an_hour)
+        print(f"{options.days:g} days of {options.sample} simulated in {time.perf_counter() - began:.0f} s")  # noqa: T201
         print(f"file {path.stat().st_size / 1e6:.1f} MB")  # noqa: T201
         for table, (rows, size) in sizes(path).items():
             print(f"  {table:10} {rows:8,} rows {size / 1e6:8.1f} MB")  # noqa: T201

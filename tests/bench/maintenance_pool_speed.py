@@ -23,11 +23,13 @@ NODES, VMS = sized((16, 400), (2, 4))
 def measure(storage: str, stages: tuple[Stage, ...]) -> float:
     """Print the processor time of each stage, and return their sum."""
     world = Lab.new(nodes=NODES, vms=VMS, platform="2022", storage=storage).world
-    seconds, last = dict.fromkeys(stages, 0.0), time.process_time()
+    seconds = dict.fromkeys(stages, 0.0)
+    last = time.process_time()
 
     def watch(stage: Stage, _done: int, _whole: int) -> bool:
         nonlocal last
-        before, last = last, time.process_time()
+        before = last
+        last = time.process_time()
         seconds[stage] += last - before
         return True
 

@@ -29,13 +29,17 @@ _POLL_SECONDS = 0.005
 
 def measure(session: Session, choices: MaintenanceChoices, last: Stage) -> None:
     """Print when each stage is complete, up to the last one."""
-    began, told = time.perf_counter(), set[Stage]()
+    began = time.perf_counter()
+    printed = set[Stage]()
     planning = session.plan_maintenance(choices)
-    while last not in told:
-        has_ended, forecast = planning.answer.done(), planning.forecast
-        for stage in () if forecast is None else (one for one in forecast.stages if one not in told):
-            told.add(stage)
-            say(f"  {stage.value:<10} {time.perf_counter() - began:6.2f} s")
+    while last not in printed:
+        has_ended = planning.answer.done()
+        forecast = planning.forecast
+        stages = () if forecast is None else forecast.stages
+        for stage in stages:
+            if stage not in printed:
+                printed.add(stage)
+                say(f"  {stage.value:<10} {time.perf_counter() - began:6.2f} s")
         if has_ended:
             break
         time.sleep(_POLL_SECONDS)
@@ -72,14 +76,14 @@ def plan_twice() -> None:
 
 def main() -> None:
     """See the top of the file."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--against", metavar="COMMIT")
-    options.add_argument("--runs", type=int, default=RUNS)
-    asked = options.parse_args()
-    if asked.against is None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--against", metavar="COMMIT")
+    parser.add_argument("--runs", type=int, default=RUNS)
+    options = parser.parse_args()
+    if options.against is None:
         plan_twice()
     else:
-        compare(asked.against, asked.runs)
+        compare(options.against, options.runs)
 
 
 if __name__ == "__main__":

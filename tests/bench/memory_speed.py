@@ -30,19 +30,20 @@ from small_cluster import small_record
 
 
 def host(vms: int, gigabytes: int, noise: float, nodes: int = 1) -> ClusterRecord:
-    """Nodes of so much memory each, VMs dealt round."""
-    made = tuple(
-        dynamic_guest(one, 800 + one % 7 * 300, weight=one * 37 % 10_000, noise=noise, owner=one % nodes)
-        for one in range(vms)
+    """Return a cluster whose nodes have so many gigabytes each, with the VMs spread evenly."""
+    guests = tuple(
+        dynamic_guest(vm, 800 + vm % 7 * 300, weight=vm * 37 % 10_000, noise=noise, owner=vm % nodes)
+        for vm in range(vms)
     )
-    record = small_record(made, max(2, nodes), TODAY)
+    record = small_record(guests, max(2, nodes), TODAY)
     bigger = tuple(replace(node, memory_bytes=gigabytes * GIB + node.root_reserve_bytes) for node in record.nodes)
     return replace(record, nodes=bigger)
 
 
 def balance(name: str, record: ClusterRecord) -> None:
-    """The time of one second's balance, after the first minutes."""
-    world, sink = new_world(record), Silent()
+    """Print how long balancing the memory takes per simulated second, after the first minutes."""
+    world = new_world(record)
+    sink = Silent()
     advance_to(world, 180 * NANOSECONDS, sink)
     times = []
     for second in range(181, sized(281, 183)):
@@ -59,8 +60,9 @@ def balance(name: str, record: ClusterRecord) -> None:
 
 
 def large() -> None:
-    """8,000 breathing VMs."""
-    world, sink = new_world(host(sized(8000, 8), 500, 0.03, nodes=sized(64, 2))), Silent()
+    """Print the speed of a lab with 8,000 VMs whose demand fluctuates."""
+    world = new_world(host(sized(8000, 8), 500, 0.03, nodes=sized(64, 2)))
+    sink = Silent()
     advance_to(world, 300 * NANOSECONDS, sink)
     began = time.perf_counter()
     advance_to(world, 900 * NANOSECONDS, sink)

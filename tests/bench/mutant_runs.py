@@ -74,7 +74,9 @@ def _in_fork(work: Callable[[], object]) -> Any:
 def _compiled(mutant: Mutant, module: dict[str, Any]) -> FunctionType:
     # A method is compiled in a class, because `super()` needs that.
     owner, _, name = mutant.function.rpartition(".")
-    source = f"class {owner}:\n{textwrap.indent(mutant.source, '    ')}" if owner else mutant.source
+    source = mutant.source
+    if owner:
+        source = f"class {owner}:\n{textwrap.indent(source, '    ')}"
     defined = dict(module)
     exec(compile(source, "<mutant>", "exec", __future__.annotations.compiler_flag), defined)
     return vars(defined[owner])[name] if owner else defined[name]
@@ -99,8 +101,9 @@ class QuickTests:
             raise session.Failed("The tests can't be collected.")
         self._items = [item for item in session.items if _is_repeatable(item)]
         # By their code, because a decorator may have hidden them behind another function.
-        functions = (found for found in gc.get_objects() if type(found) is FunctionType)
-        self._functions = {(found.__code__.co_filename, found.__code__.co_qualname): found for found in functions}
+        for function in gc.get_objects():
+            if type(function) is FunctionType:
+                self._functions[function.__code__.co_filename, function.__code__.co_qualname] = function
         gc.freeze()  # Or each fork copies the memory that the collector touches.
         self._work(self)
         return True
@@ -109,7 +112,8 @@ class QuickTests:
     def pytest_runtest_makereport(self, call: pytest.CallInfo[None]) -> None:
         if call.excinfo is not None and not call.excinfo.errisinstance(pytest.skip.Exception):
             # Explaining a failure would take longer than the test.
-            self._error, call.excinfo = call.excinfo.value, None
+            self._error = call.excinfo.value
+            call.excinfo = None
 
     def _error_of(self, item: pytest.Item) -> BaseException | None:
         self._error = None
@@ -147,7 +151,9 @@ class QuickTests:
 
     def _reaches(self, items: Sequence[pytest.Item], files: set[str], max_calls: int) -> dict[int, _Reach] | str:
         """Return the lines of these files that each quick test reaches, or the name of a test that fails."""
-        calls, lines, found = 0, set(), {}
+        calls = 0
+        lines = set()
+        reaches = {}
 
         def on_line(frame: FrameType, _event: str, _argument: object) -> object:
             lines.add((frame.f_code.co_filename, frame.f_lineno))
@@ -163,7 +169,8 @@ class QuickTests:
             return on_line
 
         for index, item in enumerate(items):
-            calls, lines = 0, set()
+            calls = 0
+            lines = set()
             threading.settrace(on_call)
             sys.settrace(on_call)
             error = self._error_of(item)
@@ -171,8 +178,8 @@ class QuickTests:
             if calls <= max_calls:
                 if error is not None:
                     return f"{item.nodeid}: {error!r}"
-                found[index] = _Reach(calls, lines)
-        return found
+                reaches[index] = _Reach(calls, lines)
+        return reaches
 
 
 def with_quick_tests(tests: Iterable[str], work: Callable[[QuickTests], None]) -> int:

@@ -145,14 +145,18 @@ def changes_of(path: Path) -> Iterator[Change]:
         statement = node if isinstance(node, libcst.BaseStatement) else statement
         lines = range(positions[statement].start.line, positions[statement].end.line + 1)
         for node_type, kind, operator in mutation_operators:
-            for new in operator(node) if isinstance(node, node_type) else ():
+            if not isinstance(node, node_type):
+                continue
+            for new in operator(node):
                 if _is_real(kind, node, new):
                     yield Change(path, name, function, lines, kind, node, new)
         for child in node.children:
             yield from within(child, statement, name, function)
 
     for top in module.body:
-        prefix, members = (f"{top.name.value}.", top.body.body) if isinstance(top, libcst.ClassDef) else ("", [top])
+        prefix, members = "", [top]
+        if isinstance(top, libcst.ClassDef):
+            prefix, members = f"{top.name.value}.", top.body.body
         for member in members:
             if isinstance(member, libcst.FunctionDef):
                 yield from within(member, member, prefix + member.name.value, member)
@@ -175,7 +179,7 @@ def _is_real(kind: str, old: Any, new: Any) -> bool:
 def equivalent_mutants() -> dict[str, dict[str, str]]:
     """Return the reason for each equivalent mutant, by `module.function` and by the lines that it has instead."""
     modules = tomllib.loads(EQUIVALENT.read_text(encoding="utf-8"))
-    return {f"{module}.{name}": found for module, functions in modules.items() for name, found in functions.items()}
+    return {f"{module}.{name}": reasons for module, functions in modules.items() for name, reasons in functions.items()}
 
 
 def _drawn(changes: list[Change], seed: int) -> Iterator[tuple[Mutant, Change]]:
@@ -193,12 +197,13 @@ def score(name: str, tests: QuickTests, sample: int, seed: int) -> tuple[str, bo
     changes = [change for module in SUBJECTS[name].modules for change in changes_of(TOP / "hvgui" / module)]
     tried = dict(islice(_drawn(changes, seed), sample or None))
     survivors = set()
-    in_order = sorted(tried, key=lambda it: (it.path, it.lines.start))
+    in_order = sorted(tried, key=lambda mutant: (mutant.path, mutant.lines.start))
     for mutant in tests.survivors(in_order, SUBJECTS[name].tests, SUBJECTS[name].max_calls):
         survivors.add(mutant)
         place = f"{mutant.path.relative_to(TOP).as_posix()}:{mutant.lines.start} {mutant.function}"
         print(place, *tried[mutant].diff(mutant), sep="\n    ")  # noqa: T201
-    caught, subtle = len(tried) - len(survivors), {mutant for mutant in tried if tried[mutant].kind in _SUBTLE}
+    caught = len(tried) - len(survivors)
+    subtle = {mutant for mutant in tried if tried[mutant].kind in _SUBTLE}
     text = (
         f"{name}: {100 * caught // len(tried)} % caught, {caught} of {len(tried)} drawn from {len(changes):,}; "
         f"conditions, operators and numbers: {len(subtle - survivors)} of {len(subtle)}"

@@ -1,10 +1,9 @@
-"""Looks into harmed folders by the thousand: `python tests/bench/mutated_imports.py [--files 5000] [--seed 1]`.
+"""Imports thousands of corrupted folders: `python tests/bench/mutated_imports.py [--files 5000] [--seed 1]`.
 
-Exports of hvgui and of Hyper-V and an OVF folder are harmed (`import_fuzzing`): bits of disks and configurations are
-flipped, headers lie with fitting checksums, figures are absurd, names lead out; entities, links, pipes, circles.
-Each is looked into as the program does, and what comes of it is imported into a cluster, in a worker process whose
-memory and time are limited. Asked of every folder: a sentence, or machines that the rules can judge; no other error, no
-crash, no time-out, nothing written anywhere. Exit code 1 if any did otherwise.
+`import_fuzzing` corrupts exports of hvgui and of Hyper-V, and an OVF folder: with flipped bits, false headers that have
+valid checksums, absurd values, paths that leave the folder, XML entities, links, pipes and cycles. A worker process
+with limited memory and time scans each folder and imports its VMs. The result must be an error message, or VMs that
+the checks accept or refuse. The exit code is 1 after any other error, a crash, a timeout, or if anything was written.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ MAX_BYTES = 2_000_000_000
 
 
 def work(pipe: Connection) -> None:
-    """The worker: looks into what it is told to, within its limits."""
+    """Check each folder that comes through the pipe, with limited memory and time."""
     resource.setrlimit(resource.RLIMIT_AS, (MAX_BYTES, MAX_BYTES))
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     while True:
@@ -52,19 +51,19 @@ def work(pipe: Connection) -> None:
 
 
 class Worker:
-    """A process that looks into folders, begun anew where one kills it."""
+    """A process that checks folders, and is restarted if one kills it."""
 
     def __init__(self) -> None:
         self._begin()
 
     def _begin(self) -> None:
-        self._pipe, theirs = multiprocessing.Pipe()
-        self._process = multiprocessing.get_context("spawn").Process(target=work, args=(theirs,), daemon=True)
+        self._pipe, child_pipe = multiprocessing.Pipe()
+        self._process = multiprocessing.get_context("spawn").Process(target=work, args=(child_pipe,), daemon=True)
         self._process.start()
-        theirs.close()
+        child_pipe.close()
 
     def look(self, folder: Path) -> tuple[str, int]:
-        """What came of a folder, and the most memory (KB) so far."""
+        """Return the result for a folder, and the peak memory so far in KB."""
         self._pipe.send(str(folder))
         try:
             answer, memory = self._pipe.recv()
@@ -76,34 +75,39 @@ class Worker:
         return answer, memory
 
     def close(self) -> None:
-        """Ends it."""
+        """End the process."""
         self._pipe.send(None)
         self._process.join()
 
 
 def main() -> int:
-    """Harms, looks, and prints the figures."""
+    """Corrupt and check the folders, and print the counts."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--files", type=int, default=5_000)
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     counted: Counter[tuple[str, str]] = Counter()
-    began, slowest, memory, faults = time.perf_counter(), 0.0, 0, 0
+    began = time.perf_counter()
+    slowest = 0.0
+    memory = 0
+    faults = 0
     worker = Worker()
     with tempfile.TemporaryDirectory() as root:
-        wholes = intact_folders(Path(root) / "wholes")
-        outside, one = wholes[0].parents[1] / "outside", Path(root) / "one"
+        originals = intact_folders(Path(root) / "wholes")
+        outside = originals[0].parents[1] / "outside"
+        scratch = Path(root) / "one"
         for number in range(options.files):
-            shutil.rmtree(one, ignore_errors=True)
+            shutil.rmtree(scratch, ignore_errors=True)
             dice = random.Random(options.seed * 1_000_003 + number)
-            whole = dice.choice(wholes)
-            folder = copy_folder(whole, one / whole.name)
+            original = dice.choice(originals)
+            folder = copy_folder(original, scratch / original.name)
             kind = corrupt_folder(folder, outside, dice)
-            before = state_of(one), state_of(outside)
+            before = state_of(scratch), state_of(outside)
             started = time.perf_counter()
             answer, used = worker.look(folder)
-            slowest, memory = max(slowest, time.perf_counter() - started), max(memory, used)
-            if (state_of(one), state_of(outside)) != before:
+            slowest = max(slowest, time.perf_counter() - started)
+            memory = max(memory, used)
+            if (state_of(scratch), state_of(outside)) != before:
                 answer = f"FAULT: something was written ({answer})"
             counted[kind, answer.split(":", 1)[0]] += 1
             if answer.startswith("FAULT"):

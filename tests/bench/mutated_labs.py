@@ -1,12 +1,10 @@
 """Opens damaged and hostile lab files by the thousand: `python tests/bench/mutated_labs.py [--files 10000] [--seed 1]`.
 
-A healthy lab with branches, events and figures is mutated: bits flipped, cut off, pages swapped, stretches overwritten,
-its tables and rows changed by SQL with and without fitting checksums; likewise the log that a killed session leaves
-beside its lab, which may also be another lab's. Each file is opened as the program opens it, and
-what can be read of it is saved, in a worker process whose memory and time are limited. Asked of every file: a lab or a
-sentence (LabError); no other error, no crash, no time-out, no growth, no file left open, and not a byte of the file
-changed by a refusal.
-Exit code 1 if any file did otherwise.
+A healthy lab with branches, events and metrics is mutated: bits are flipped, the end is cut off, pages are swapped,
+ranges are overwritten, or SQL changes its tables and rows, with or without valid checksums. So is the write-ahead log
+that a killed session leaves, which may also be another lab's. A worker process with limited memory and time opens each
+file, and salvages it if it's refused. The result must be a lab or a LabError. The exit code is 1 after any other error,
+a crash or a timeout, if a file was left open, or if a refusal has changed it.
 """
 
 from __future__ import annotations
@@ -46,7 +44,7 @@ KILLED = "killed"
 
 
 def healthy(path: Path) -> None:
-    """A lab with a past: commands, events, figures, something undone, a branch."""
+    """Write a lab with commands, events, metrics, an undone command and a branch."""
     session = Session.new(sample("article-lab"), seed=3, path=path)
     session.start()
     session.set_speed(2_000.0)
@@ -67,38 +65,39 @@ def healthy(path: Path) -> None:
 
 
 def flip(data: bytearray, dice: random.Random) -> None:
-    """Some bits differ."""
+    """Flip some bits."""
     for _ in range(dice.choice((1, 2, 8, 40))):
         data[dice.randrange(len(data))] ^= 1 << dice.randrange(8)
 
 
 def flip_in_header(data: bytearray, dice: random.Random) -> None:
-    """Some bits of what SQLite reads first differ."""
+    """Flip some bits in SQLite's header."""
     for _ in range(dice.randrange(1, 5)):
         data[dice.randrange(16, 200)] ^= 1 << dice.randrange(8)
 
 
 def cut(data: bytearray, dice: random.Random) -> None:
-    """The end is missing."""
+    """Cut off the end."""
     del data[dice.randrange(len(data)) :]
 
 
 def swap_pages(data: bytearray, dice: random.Random) -> None:
-    """Pages lie in each other's place."""
+    """Swap some pages."""
     for _ in range(dice.randrange(1, 4)):
-        one, other = (PAGE * dice.randrange(len(data) // PAGE) for _ in range(2))
-        data[one : one + PAGE], data[other : other + PAGE] = data[other : other + PAGE], data[one : one + PAGE]
+        starts = [PAGE * dice.randrange(len(data) // PAGE) for _ in range(2)]
+        first, second = (slice(start, start + PAGE) for start in starts)
+        data[first], data[second] = data[second], data[first]
 
 
 def overwrite(data: bytearray, dice: random.Random) -> None:
-    """A stretch holds something else."""
+    """Overwrite a range."""
     start = dice.randrange(len(data))
     length = min(dice.randrange(1, 20_000), len(data) - start)
     data[start : start + length] = dice.choice((dice.randbytes(length), bytes(length), b"\xff" * length))
 
 
 def insert(data: bytearray, dice: random.Random) -> None:
-    """Bytes have come in between."""
+    """Insert random bytes."""
     place = dice.randrange(len(data))
     data[place:place] = dice.randbytes(dice.randrange(1, 500))
 
@@ -147,11 +146,11 @@ SCHEMA = (
 )
 
 
-def harmed(whole: Path, path: Path, dice: random.Random) -> str:
-    """Writes a mutated file; gives the kind of harm."""
-    shutil.copyfile(whole, path)
+def harmed(original: Path, path: Path, dice: random.Random) -> str:
+    """Write a mutated copy of a lab, and return the kind of damage."""
+    shutil.copyfile(original, path)
     if dice.random() < LOGS:
-        return harmed_log(whole, path, dice)
+        return harmed_log(original, path, dice)
     if dice.random() < 0.6:
         harm = dice.choice(HARMS)
         data = bytearray(path.read_bytes())
@@ -180,9 +179,9 @@ LOGS = 0.2
 """The share of labs that have a log."""
 
 
-def harmed_log(whole: Path, path: Path, dice: random.Random) -> str:
+def harmed_log(original: Path, path: Path, dice: random.Random) -> str:
     """Puts a log beside a lab: a damaged one, or its own beside another state of the lab."""
-    killed = whole.with_name(KILLED) / "lab.hvlab"
+    killed = original.with_name(KILLED) / "lab.hvlab"
     data = bytearray(Path(f"{killed}-wal").read_bytes())
     kind = dice.choice(("log, damaged", "log, another's"))
     if kind == "log, damaged":
@@ -196,7 +195,7 @@ _ROWIDS = ("branch", "command", "checkpoint")
 
 
 def seal(connection: sqlite3.Connection) -> None:
-    """Makes the checksums fit again, as somebody would who knows how."""
+    """Make the checksums valid again."""
     connection.create_function("sealed", -1, lambda *cells: checksum(cells))
     for table in ("command", "event"):
         with contextlib.suppress(sqlite3.Error):
@@ -204,15 +203,15 @@ def seal(connection: sqlite3.Connection) -> None:
 
 
 def digest(folder: Path) -> str:
-    """What lies in a folder, names and bytes."""
-    found = hashlib.sha256()
+    """Return a hash of the names and contents of a folder's files."""
+    hashed = hashlib.sha256()
     for path in sorted(folder.iterdir()):
-        found.update(path.name.encode() + b"\0" + path.read_bytes())
-    return found.hexdigest()
+        hashed.update(path.name.encode() + b"\0" + path.read_bytes())
+    return hashed.hexdigest()
 
 
 def opened(folder: Path) -> str:
-    """Opens and salvages one file; gives what came of it."""
+    """Open the lab in a folder, salvage it if it's refused, and return the result."""
     path = folder / "lab.hvlab"
     before = digest(folder)
     result = "opens"
@@ -250,7 +249,7 @@ def left_open(folder: Path) -> bool:
 
 
 def work(pipe: Connection) -> None:
-    """The worker: opens what it is told to, within its limits."""
+    """Open each lab that comes through the pipe, with limited memory and time."""
     resource.setrlimit(resource.RLIMIT_AS, (MAX_BYTES, MAX_BYTES))
     logging.disable(logging.CRITICAL)
     signal.signal(signal.SIGINT, signal.SIG_IGN)
@@ -268,19 +267,19 @@ def work(pipe: Connection) -> None:
 
 
 class Worker:
-    """A process that opens files, begun anew where one kills it."""
+    """A process that opens files, and is restarted if one kills it."""
 
     def __init__(self) -> None:
         self._begin()
 
     def _begin(self) -> None:
-        self._pipe, theirs = multiprocessing.Pipe()
-        self._process = multiprocessing.get_context("spawn").Process(target=work, args=(theirs,), daemon=True)
+        self._pipe, child_pipe = multiprocessing.Pipe()
+        self._process = multiprocessing.get_context("spawn").Process(target=work, args=(child_pipe,), daemon=True)
         self._process.start()
-        theirs.close()
+        child_pipe.close()
 
     def open(self, folder: Path) -> tuple[str, int]:
-        """What came of a file, and the most memory (KB) so far."""
+        """Return the result for a file, and the peak memory so far in KB."""
         self._pipe.send(str(folder))
         try:
             answer, memory = self._pipe.recv()
@@ -292,7 +291,7 @@ class Worker:
         return answer, memory
 
     def close(self) -> None:
-        """Ends it."""
+        """End the process."""
         self._pipe.send(None)
         self._process.join()
 
@@ -304,26 +303,30 @@ def main() -> int:
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     counted: Counter[tuple[str, str]] = Counter()
-    began, slowest, memory = time.perf_counter(), 0.0, 0
+    began = time.perf_counter()
+    slowest = 0.0
+    memory = 0
     faults = 0
     worker = Worker()
     with tempfile.TemporaryDirectory() as root:
-        whole, folder = Path(root) / "whole.hvlab", Path(root) / "one"
-        healthy(whole)
+        original = Path(root) / "original.hvlab"
+        folder = Path(root) / "one"
+        healthy(original)
         for number in range(options.files):
             shutil.rmtree(folder, ignore_errors=True)
             folder.mkdir()
-            kind = harmed(whole, folder / "lab.hvlab", random.Random(options.seed * 1_000_003 + number))
+            kind = harmed(original, folder / "lab.hvlab", random.Random(options.seed * 1_000_003 + number))
             started = time.perf_counter()
             answer, used = worker.open(folder)
-            slowest, memory = max(slowest, time.perf_counter() - started), max(memory, used)
+            slowest = max(slowest, time.perf_counter() - started)
+            memory = max(memory, used)
             counted[kind, answer.split(":", 1)[0]] += 1
             if answer.startswith("FAULT"):
                 faults += 1
                 print(f"file {number} ({kind}): {answer}", flush=True)  # noqa: T201
             if number % 1_000 == 999:
                 print(f"{number + 1:,} files, {faults} faults", flush=True)  # noqa: T201
-        size = whole.stat().st_size
+        size = original.stat().st_size
     worker.close()
     for (kind, answer), count in sorted(counted.items()):
         print(f"{kind:16} {answer:20} {count:6,}")  # noqa: T201

@@ -23,17 +23,19 @@ from tight_clusters import disagreements, tight_cluster
 
 def main() -> int:
     """Compare them all. Return 1 if a verdict differs."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--clusters", type=int, default=2000)
-    options.add_argument("--first", type=int, default=0)
-    asked = options.parse_args()
-    began, wrong, counts = time.process_time(), 0, Counter[str]()
-    for seed in range(asked.first, asked.first + asked.clusters):
-        if found := list(disagreements(tight_cluster(seed), counts)):
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--clusters", type=int, default=2000)
+    parser.add_argument("--first", type=int, default=0)
+    options = parser.parse_args()
+    began = time.process_time()
+    wrong = 0
+    counts = Counter[str]()
+    for seed in range(options.first, options.first + options.clusters):
+        if faults := list(disagreements(tight_cluster(seed), counts)):
             wrong += 1
-            say(f"cluster {seed}: {', '.join(found)}")
+            say(f"cluster {seed}: {', '.join(faults)}")
     say(", ".join(f"{what}: {count:,}" for what, count in counts.items()))
-    say(f"{asked.clusters:,} clusters in {time.process_time() - began:.0f} s of processor time, {wrong} disagree")
+    say(f"{options.clusters:,} clusters in {time.process_time() - began:.0f} s of processor time, {wrong} disagree")
     return int(wrong > 0)
 
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable
+from itertools import pairwise
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent))
@@ -48,14 +49,16 @@ def _time_frames() -> None:
 
 def _longest_hold(seconds: float) -> float:
     """The most processor time between two turns of the event loop."""
-    loop, timer, marks = QEventLoop(), QTimer(), [time.thread_time()]
+    loop = QEventLoop()
+    timer = QTimer()
+    marks = [time.thread_time()]
     timer.setTimerType(Qt.TimerType.PreciseTimer)
     timer.timeout.connect(lambda: marks.append(time.thread_time()))
     timer.start(1)
     QTimer.singleShot(round(1000 * seconds), loop.quit)
     loop.exec()
     timer.stop()
-    return 1000 * max((marks[one + 1] - marks[one] for one in range(len(marks) - 1)), default=0.0)
+    return 1000 * max((later - earlier for earlier, later in pairwise(marks)), default=0.0)
 
 
 def _migrate(app: Opened) -> None:
@@ -64,18 +67,19 @@ def _migrate(app: Opened) -> None:
     nodes = list(cluster.nodes)
     app.bridge.submit(SetMigrationSettings(simultaneous=8))
     for number in range(_MIGRATIONS):
-        source, target = nodes[number % len(nodes)], nodes[(number * 5 + 7) % len(nodes)]
+        source = nodes[number % len(nodes)]
+        target = nodes[(number * 5 + 7) % len(nodes)]
         vms = [cluster.vms[vm] for vm in cluster.vms_on(source)]
         largest = sorted((vm for vm in vms if vm.is_running), key=lambda vm: -vm.memory_bytes)
         app.bridge.submit(LiveMigrate(largest[number // len(nodes)].id, target, queue=True))
 
 
-def _once(words: str, app: Opened, act: Callable[[], object]) -> float:
+def _once(label: str, app: Opened, act: Callable[[], object]) -> float:
     began = time.thread_time()
     act()
     app.application.processEvents()
     took = 1000 * (time.thread_time() - began)
-    say(f"{words}, with the next frame: {took:.0f} ms")
+    say(f"{label}, with the next frame: {took:.0f} ms")
     app.wait(0.5)
     return took
 
@@ -86,7 +90,7 @@ def _pause(app: Opened) -> bool:
     timers = (*app.app.findChildren(QTimer), *app.window.findChildren(QTimer))
     for _ in range(30):
         app.wait(2.0)
-        if not any(isValid(one) and one.isActive() for one in timers):
+        if not any(isValid(timer) and timer.isActive() for timer in timers):
             break
     _frames.clear()
     began = time.process_time()
@@ -101,7 +105,8 @@ def main() -> int:
     _time_frames()
     with Opened(sized("todays-maximum", "todays-business")) as app:
         app.window.resize(1280, 800)
-        panes, session = app.window.panes, app.bridge.session
+        panes = app.window.panes
+        session = app.bridge.session
         tab = panes.details.overview
         cards = tab.cards
         app.wait(3.0)
@@ -112,9 +117,11 @@ def main() -> int:
         held = _longest_hold(_SECONDS)
         if not _frames:
             cards.grab()
-        lines, frames = min(lines, len(cards.routes)), sorted(_frames)
+        lines = min(lines, len(cards.routes))
+        frames = sorted(_frames)
         say(f"{len(app.bridge.cluster.vms):,} VMs, {lines} migrations, {len(frames)} frames")
-        median, p99 = frames[len(frames) // 2], frames[len(frames) * 99 // 100]
+        median = frames[len(frames) // 2]
+        p99 = frames[len(frames) * 99 // 100]
         say(f"a frame: median {median:.1f}, p99 {p99:.1f}, max {frames[-1]:.1f} ms")
         say(f"main thread held, whole window: max {held:.0f} ms")
         is_idle = _pause(app)

@@ -28,16 +28,19 @@ _FULL_RUN = 300
 
 def main() -> int:
     """Run the sequences in one PowerShell. Return 1 if one ends wrong, or if a full run misses a fix or an option."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--sequences", type=int, default=_FULL_RUN, help="how many")
-    options.add_argument("--first", type=int, default=0, help="the first seed")
-    options.add_argument("--seeds", type=int, nargs="+", help="only these")
-    asked = options.parse_args()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--sequences", type=int, default=_FULL_RUN, help="how many")
+    parser.add_argument("--first", type=int, default=0, help="the first seed")
+    parser.add_argument("--seeds", type=int, nargs="+", help="only these")
+    options = parser.parse_args()
     if not PWSH:
         say(f"{WHY_NOT} 0 of 0 sequences ended wrong.")
         return 0
-    seeds = asked.seeds or range(asked.first, asked.first + asked.sequences)
-    wrong, steps, changed, covered = 0, 0, 0, Counter[str]()
+    seeds = options.seeds or range(options.first, options.first + options.sequences)
+    wrong = 0
+    steps = 0
+    changed = 0
+    covered = Counter[str]()
     with tempfile.TemporaryDirectory() as folder:
         real = StandInCluster(Path(folder))
         for seed in seeds:
@@ -47,7 +50,8 @@ def main() -> int:
                 wrong += 1
                 say(f"Seed {seed} raised an exception:\n{traceback.format_exc()}")
                 continue
-            wrong, steps = wrong + bool(result.faults), steps + len(result.runbook.steps)
+            wrong += bool(result.faults)
+            steps += len(result.runbook.steps)
             changed += result.changed_meanwhile
             covered.update(result.covered)
             say(f"Seed {seed} on {result.runbook.platform}: {result.runbook.length}, {sorted(result.covered)}")

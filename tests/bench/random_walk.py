@@ -48,21 +48,22 @@ def take_walk(seed: int, actions: int, application: QApplication) -> Walk:
 
 def main() -> int:
     """Walk until the actions are used up. Return 1 if something went wrong."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--actions", type=int, default=20_000)
-    options.add_argument("--seed", type=int, default=0)
-    asked = options.parse_args()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--actions", type=int, default=20_000)
+    parser.add_argument("--seed", type=int, default=0)
+    options = parser.parse_args()
     faulthandler.enable()
-    home, application = PrivateHome(), QApplication.instance() or QApplication([])
+    home = PrivateHome()
+    application = QApplication.instance() or QApplication([])
     prepare(application)
     qInstallMessageHandler(lambda _kind, _context, text: None if text.startswith("This plugin") else say(f"Qt: {text}"))
     began = time.perf_counter()
     counts = Counter[str]()
     seen: set[tuple[str, str]] = set()
-    seed = asked.seed
+    seed = options.seed
     wrong = 0
-    while counts["actions"] < asked.actions:
-        walk = take_walk(seed, min(_ACTIONS_PER_WALK, asked.actions - counts["actions"]), application)
+    while counts["actions"] < options.actions:
+        walk = take_walk(seed, min(_ACTIONS_PER_WALK, options.actions - counts["actions"]), application)
         home.empty()
         counts += walk.counts
         seen |= walk.seen

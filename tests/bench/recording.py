@@ -48,10 +48,12 @@ def write(path: Path, cluster: MadeUpReadings, hours: int, steps_ms: tuple[int, 
                 recorder.add_all(cluster.during(HOUR_MS, *steps_ms))
             else:
                 last_hour = list(cluster.during(HOUR_MS, *steps_ms))
-                began, began_waiting = time.process_time(), time.perf_counter()
+                began = time.process_time()
+                began_waiting = time.perf_counter()
                 for recorded in last_hour:
                     recorder.add(recorded)
-                seconds, waited = time.process_time() - began, time.perf_counter() - began_waiting
+                seconds = time.process_time() - began
+                waited = time.perf_counter() - began_waiting
                 say(f"recording takes {seconds / 36:.3f} % of a core; adding takes {waited / len(last_hour):.4f} s")
             assert not recorder.why_not_recording, recorder.why_not_recording
             if hour % max(24, hours // 240 * 24) == 0 or hour == hours:
@@ -73,7 +75,8 @@ def seconds_of(path: Path, ask: Callable[[Recording], object]) -> float:
 
 def read(path: Path, vm: str) -> None:
     with Recording.open(path) as recording:
-        first_ms, last_ms = recording.first_ms, recording.last_ms
+        first_ms = recording.first_ms
+        last_ms = recording.last_ms
     for name, span_ms in (("an hour", HOUR_MS), ("6 hours", 6 * HOUR_MS), ("a week", 7 * DAY_MS), ("all", last_ms)):
         span = (last_ms - span_ms, last_ms, 2_000)
         of_nodes = seconds_of(path, lambda recording, span=span: recording.load_history(*span))
@@ -88,7 +91,8 @@ def read(path: Path, vm: str) -> None:
 
 def seconds_to_show(path: Path, first_ms: int, at_ms: int) -> float:
     """Return the processor time for opening the recording, and making all that a window gets of a moment."""
-    began, clock = time.process_time(), WindowClock.from_day_of(first_ms, 0)
+    began = time.process_time()
+    clock = WindowClock.from_day_of(first_ms, 0)
     with contextlib.closing(RecordedPast(path, clock, StableIds())) as past:
         past.moment(clock.in_ns(at_ms))
     return time.process_time() - began

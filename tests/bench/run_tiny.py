@@ -111,7 +111,8 @@ def _import_everything() -> None:
 
 def _share_a_fork_server() -> None:
     """Start the workers of all benchmarks from one server, so that they don't each import the engine."""
-    original, forking = multiprocessing.get_context, multiprocessing.get_context("forkserver")
+    original = multiprocessing.get_context
+    forking = multiprocessing.get_context("forkserver")
     forking.set_forkserver_preload(["hvgui.lab.running.session"])
     forkserver.ensure_running()
     # Only its parent can ask whether the server still runs, and the benchmarks are its siblings.

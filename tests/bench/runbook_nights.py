@@ -36,26 +36,27 @@ NIGHTS = (
 
 def main() -> int:
     """Run them all. Return 1 if one ends wrong."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--first", type=int, default=len(NIGHTS), help="only so many nights")
-    options.add_argument("--skip", type=int, default=0, help="without so many nights at the start")
-    options.add_argument("--every", type=int, default=1, help="interrupt only at every nth moment")
-    asked = options.parse_args()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--first", type=int, default=len(NIGHTS), help="only so many nights")
+    parser.add_argument("--skip", type=int, default=0, help="without so many nights at the start")
+    parser.add_argument("--every", type=int, default=1, help="interrupt only at every nth moment")
+    options = parser.parse_args()
     if not PWSH:
         say(f"{WHY_NOT} 0 of 0 runs ended wrong.")
         return 0
     runs = wrong = 0
     with tempfile.TemporaryDirectory() as folder:
         real = StandInCluster(Path(folder))
-        for night in NIGHTS[asked.skip : asked.first]:
-            whole = wrong_at_the_end(real, night, begin_night(real, night))
-            every = asked.every * (1 if night.nodes == 2 else 5)
-            results = [(0, whole), *interrupted_nights(real, night, range(every, 1000, every))]
-            failures = [(moment, found) for moment, found in results if found]
+        for night in NIGHTS[options.skip : options.first]:
+            uninterrupted = wrong_at_the_end(real, night, begin_night(real, night))
+            every = options.every * (1 if night.nodes == 2 else 5)
+            results = [(0, uninterrupted), *interrupted_nights(real, night, range(every, 1000, every))]
+            failures = [(moment, faults) for moment, faults in results if faults]
             say(f"{night}: in one go and interrupted at {len(results) - 1} moments, {len(failures)} wrong")
-            for moment, found in failures:
-                say(f"    moment {moment}: {found}")
-            runs, wrong = runs + len(results), wrong + len(failures)
+            for moment, faults in failures:
+                say(f"    moment {moment}: {faults}")
+            runs += len(results)
+            wrong += len(failures)
         real.close()
     say(f"{wrong} of {runs} runs ended wrong.")
     return 1 if wrong else 0

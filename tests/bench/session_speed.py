@@ -1,8 +1,8 @@
-"""How fast a session is, in figures. Run by hand: `python tests/bench/session_speed.py [part ...]`.
+"""Times a session. Run by hand: `python tests/bench/session_speed.py [part ...]`.
 
-Parts: `speed` (simulated seconds a second at full duty beside a thread that measures how late it wakes), `forecast`
-(first and next), `file` (sizes, times of opening and saving), `storm` (300 migrations at full duty); all by default.
-The cluster is the sample of 64 nodes and 8,000 VMs; `SAMPLE=r2-maximum` in the environment takes another.
+Parts: `speed` (simulated seconds per second at full speed, and how late another thread wakes up), `forecast` (the first
+and later ones), `file` (size, opening and saving), `storm` (300 migrations at full speed); all by default.
+The cluster is the sample of 64 nodes and 8,000 VMs; `SAMPLE=r2-maximum` in the environment selects another.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ SECONDS = float(os.environ.get("SECONDS_A_PART", sized("15", "0.05")))
 
 
 class Lateness(threading.Thread):
-    """Wants to wake every 10 ms and to drain every 33; notes how late it is, as a window's event loop would be."""
+    """Stands in for a window: wakes up every 10 ms, fetches frames every third time, and notes how late it is."""
 
     def __init__(self, session: Session, seconds: float) -> None:
         super().__init__()
@@ -59,34 +59,34 @@ class Lateness(threading.Thread):
             self.ended += len(frame.ended_tasks)
 
 
-def told(name: str, values: list[float], unit: str = "ms") -> None:
-    """Says the middle, the 99th percentile and the greatest."""
+def print_percentiles(name: str, values: list[float], unit: str = "ms") -> None:
+    """Print the median, the 99th percentile and the maximum."""
     ordered = sorted(values)
     p99 = ordered[min(len(ordered) - 1, len(ordered) * 99 // 100)]
     say(f"{name}: p50 {ordered[len(ordered) // 2]:.2f}, p99 {p99:.2f}, max {ordered[-1]:.2f} {unit}")
 
 
 def migrations(session: Session, count: int) -> list[LiveMigrate]:
-    """So many migrations that will be accepted: from each node to the one opposite."""
+    """Return migrations that will be accepted, each to the node half the cluster away."""
     cluster = Cluster(session.opening().record)
     nodes = len(cluster.nodes)
-    found = []
+    requests = []
     for vm in cluster.vms.values():
         request = LiveMigrate(vm.id, NodeId((vm.owner + nodes // 2) % nodes), queue=True)
         if vm.state is VmState.RUNNING and not blockers(request.check(cluster)):
-            found.append(request)
-            if len(found) == count:
+            requests.append(request)
+            if len(requests) == count:
                 break
-    return found
+    return requests
 
 
 def speed(session: Session, _: Path) -> None:
-    """Nothing under way but the guests' loads."""
+    """Measure the speed while nothing happens but the guests' loads."""
     watch(session, "idle")
 
 
 def storm(session: Session, _: Path) -> None:
-    """Many migrations, most of them waiting their turn."""
+    """Measure the speed with many migrations, most of them queued."""
     answers = [session.submit(request) for request in migrations(session, sized(300, 2))]
     before = time.perf_counter()
     accepted = sum(answer.result().accepted for answer in answers)
@@ -95,7 +95,7 @@ def storm(session: Session, _: Path) -> None:
 
 
 def watch(session: Session, name: str) -> None:
-    """Plays at full duty and measures."""
+    """Run at full speed, and print the speed and the lateness."""
     session.set_speed(AS_FAST_AS_POSSIBLE)
     session.play()
     watcher = Lateness(session, SECONDS)
@@ -104,25 +104,25 @@ def watch(session: Session, name: str) -> None:
     session.pause()
     settled = watcher.speeds[len(watcher.speeds) // 4 :]
     say(f"{name}: {sum(settled) / max(1, len(settled)):,.0f} x real time; {watcher.ended} tasks ended")
-    told(f"{name}: another thread's lateness", watcher.late_ms)
-    told(f"{name}: drain", watcher.drain_ms)
+    print_percentiles(f"{name}: another thread's lateness", watcher.late_ms)
+    print_percentiles(f"{name}: drain", watcher.drain_ms)
 
 
 def forecast(session: Session, _: Path) -> None:
-    """From the asking to the answer, with the process warm and not."""
+    """Time the first forecast, which starts its process, and later ones."""
     request = migrations(session, 1)[0]
     spans = []
     for _number in range(sized(12, 2)):
         before = time.perf_counter()
-        found = session.forecast(request).result()
+        result = session.forecast(request).result()
         spans.append((time.perf_counter() - before) * 1000)
-    say(f"forecast: first {spans[0]:.0f} ms (its process starts); {found.message}")
-    told("forecast: next", spans[1:])
-    say(f"forecast: work in the process {found.seconds_of_work * 1000:.0f} ms")
+    say(f"forecast: first {spans[0]:.0f} ms (its process starts); {result.message}")
+    print_percentiles("forecast: next", spans[1:])
+    say(f"forecast: work in the process {result.seconds_of_work * 1000:.0f} ms")
 
 
 def file(session: Session, folder: Path) -> None:
-    """What the file takes and what opening and saving cost."""
+    """Print the file's size, and the time to save, close and open it."""
     before = time.perf_counter()
     session.save_as(folder / "copy.hvlab").result()
     say(f"file: save as {time.perf_counter() - before:.2f} s")

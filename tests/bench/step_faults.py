@@ -41,7 +41,8 @@ def main(arguments: Sequence[str]) -> int:
     if options.powershell:
         cases = [case for case in cases if case.faults[0].point < 0 and case.faults[0].kind != HVGUI]
     cases += map(drawn, range(options.drawn))
-    ends, wrong_count = Counter[str](), 0
+    ends = Counter[str]()
+    wrong_count = 0
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
         script: StepScript = ImitatedStepScript()
         if options.powershell:

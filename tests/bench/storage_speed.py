@@ -1,4 +1,4 @@
-"""How fluid storage is with 256 disks on one VM and 10,000 in a lab. Prints milliseconds; asserts nothing.
+"""Times storage with 256 disks on one VM and 10,000 in a lab. Prints milliseconds; asserts nothing.
 
 Usage: QT_QPA_PLATFORM=offscreen python tests/bench/storage_speed.py
 """
@@ -55,8 +55,8 @@ def record() -> ClusterRecord:
         disks = [_disk(number, place) for place in range(DISKS)]
         load = Load(disk_iops=LoadCurve(level=200.0, noise=0.2))
         vms.append(replace(vm, disks=tuple(disks), scsi_controllers=4, load=load))
-    made = small_record(tuple(vms), nodes=8)
-    return replace(made, volumes=tuple(replace(one, size_bytes=900 * TIB) for one in made.volumes))
+    cluster = small_record(tuple(vms), nodes=8)
+    return replace(cluster, volumes=tuple(replace(volume, size_bytes=900 * TIB) for volume in cluster.volumes))
 
 
 def _disk(vm: int, place: int) -> VirtualDisk:
@@ -75,7 +75,7 @@ def _disk(vm: int, place: int) -> VirtualDisk:
     )
 
 
-def timed(what: str, run: Callable[[], object], times: int = 20) -> None:
+def timed(label: str, run: Callable[[], object], times: int = 20) -> None:
     """Median and worst of several runs."""
     spans = []
     for _ in range(sized(times, 1)):
@@ -83,20 +83,21 @@ def timed(what: str, run: Callable[[], object], times: int = 20) -> None:
         run()
         spans.append(1000 * (time.perf_counter() - began))
     spans.sort()
-    say(f"{what:58} median {spans[len(spans) // 2]:7.2f} ms, worst {spans[-1]:7.2f} ms")
+    say(f"{label:58} median {spans[len(spans) // 2]:7.2f} ms, worst {spans[-1]:7.2f} ms")
 
 
-def engine(whole: ClusterRecord) -> None:
-    """What the engine and the checks take."""
-    world, sink = new_world(whole, 1), Recorder()
+def engine(cluster: ClusterRecord) -> None:
+    """Time the engine and the checks."""
+    world = new_world(cluster, 1)
+    sink = Recorder()
     vm = VmId(0)
-    ten = AddDisks(vm, tuple(NewDisk(DiskKind.DYNAMIC, f"n{n}", GIB, volume=VolumeId(0)) for n in range(6)))
-    timed("check of 6 new disks (250 on the VM, 10,000 in the lab)", lambda: ten.check(world.cluster))
+    add_disks = AddDisks(vm, tuple(NewDisk(DiskKind.DYNAMIC, f"n{n}", GIB, volume=VolumeId(0)) for n in range(6)))
+    timed("check of 6 new disks (250 on the VM, 10,000 in the lab)", lambda: add_disks.check(world.cluster))
     slot = (Controller.SCSI, 0, 9)
     timed("check of a removal", lambda: RemoveDisk(vm, slot).check(world.cluster))
     timed("the guest's view of 250 disks", lambda: guest_disks(world.cluster.vms[vm]))
     began = time.perf_counter()
-    assert apply(world, ten, sink).accepted
+    assert apply(world, add_disks, sink).accepted
     say(f"{'6 disks attached':58}        {1000 * (time.perf_counter() - began):7.2f} ms")
     timed("figures of all disks at per second", lambda: metrics_sample(world))
     began = time.perf_counter()
@@ -111,16 +112,17 @@ class StandInWindow(QMainWindow):
         """No menu is opened while measuring."""
 
 
-def window(whole: ClusterRecord) -> None:
-    """What the dialogs and tables take."""
+def window(cluster: ClusterRecord) -> None:
+    """Time the dialogs and tables."""
     application = QApplication.instance() or QApplication(sys.argv)
     assert isinstance(application, QApplication)
     prepare(application)
-    bridge = Bridge(StandInSession(whole))  # type: ignore[arg-type]  # same interface
+    bridge = Bridge(StandInSession(cluster))  # type: ignore[arg-type]  # same interface
     cluster_view = ClusterView(bridge)
     parent = StandInWindow()
     context = CommandContext(parent, parent)  # type: ignore[arg-type]  # has what these dialogs use
-    context.bridge, context.cluster_view = bridge, cluster_view
+    context.bridge = bridge
+    context.cluster_view = cluster_view
     table = RecordTable(DISK_TABLE, cluster_view)
     table.show_scope(lambda cluster_view: (disk_ref(0, disk.slot) for disk in cluster_view.cluster.vms[VmId(0)].disks))
     table.set_shown(True)

@@ -27,25 +27,30 @@ _OWN_TEXTS = 8
 
 def write_export(path: Path, rows: int, *, has_dimension: bool) -> None:
     """Write a vInfo of 90 columns with 1,000 VMs per cluster, a tenth of them off."""
-    texts = [*_HEADINGS, "poweredOn", "poweredOff", "False", *(f"Cluster{one}" for one in range(1_000))]
-    own = iter(range(_OWN_TEXTS))
-    values = [f"{{own[{next(own)}]}}", "{state}", "92", 2, 4096, 153_600, 61_440, "{cluster}", f"{{own[{next(own)}]}}"]
-    values += [f"{{own[{one}]}}" for one in own]
-    values += [str(one) if one % 3 else one for one in range(len(values), len(_HEADINGS))]
+    texts = [*_HEADINGS, "poweredOn", "poweredOff", "False", *(f"Cluster{number}" for number in range(1_000))]
+    # A string is the index of a shared text, or a placeholder for one. An int is a number.
+    own_texts = [f"{{own[{index}]}}" for index in range(_OWN_TEXTS)]
+    values = [own_texts[0], "{state}", "92", 2, 4096, 153_600, 61_440, "{cluster}", *own_texts[1:]]
+    values += [str(column) if column % 3 else column for column in range(len(values), len(_HEADINGS))]
 
     def row_of(cells: list[object]) -> str:
-        kinds = [' t="s"' if isinstance(one, str) else "" for one in cells]
-        parts = (f'<c r="{column_name(at)}@" s="0"{kinds[at]}><v>{one}</v></c>' for at, one in enumerate(cells))
+        parts = []
+        for column, value in enumerate(cells):
+            kind = ' t="s"' if isinstance(value, str) else ""
+            parts.append(f'<c r="{column_name(column)}@" s="0"{kind}><v>{value}</v></c>')
         return f'<row r="@">{"".join(parts)}</row>'
 
-    row, sheet, strings = row_of(values), "xl/worksheets/sheet1.xml", "xl/sharedStrings.xml"
+    row = row_of(values)
+    sheet = "xl/worksheets/sheet1.xml"
+    strings = "xl/sharedStrings.xml"
     with zipfile.ZipFile(write_workbook(path, {"vInfo": []})) as file:
         members = {name: file.read(name).decode() for name in file.namelist()}
     dimension = f'<dimension ref="A1:CL{rows + 1}"/>' if has_dimension else ""
     start, end = re.sub("<dimension[^>]*>", dimension, members.pop(sheet)).split("</sheetData>")
     with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as file:
         with file.open(sheet, "w", force_zip64=True) as part:
-            part.write((start + row_of([str(one) for one in range(len(_HEADINGS))]).replace("@", "1")).encode())
+            headings = row_of([str(column) for column in range(len(_HEADINGS))])
+            part.write((start + headings.replace("@", "1")).encode())
             for vm in range(rows):
                 first = len(texts) + vm * _OWN_TEXTS
                 cells = row.format(own=range(first, first + 8), state=90 + (vm % 10 == 7), cluster=93 + vm // 1_000)
@@ -54,7 +59,7 @@ def write_export(path: Path, rows: int, *, has_dimension: bool) -> None:
         with file.open(strings, "w") as part:
             part.write(members.pop(strings).removesuffix("</sst>").encode())
             part.write("".join(f"<si><t>{text}</t></si>" for text in texts).encode())
-            items = "".join(f"<si><t>vm@ and its value number {one}</t></si>" for one in range(_OWN_TEXTS))
+            items = "".join(f"<si><t>vm@ and its value number {index}</t></si>" for index in range(_OWN_TEXTS))
             for vm in range(rows):
                 part.write(items.replace("@", str(vm)).encode())
             part.write(b"</sst>")
@@ -67,10 +72,11 @@ def measure(path: Path, *options: str) -> None:
     command = [sys.executable, "-m", "hvgui", "inventory", str(path), "-o", f"{path}.hvlab", "--force", *options]
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as child:
         assert child.stderr is not None
-        said = child.stderr.read()
+        errors = child.stderr.read()
         used = os.wait4(child.pid, 0)[2]
-    what, seconds = " ".join((path.name, *options)), used.ru_utime + used.ru_stime
-    sys.stdout.write(f"{what:<48} {seconds:5.2f} s {used.ru_maxrss // 1024:5,} MB  {said.strip()[:90]}\n")
+    label = " ".join((path.name, *options))
+    seconds = used.ru_utime + used.ru_stime
+    sys.stdout.write(f"{label:<48} {seconds:5.2f} s {used.ru_maxrss // 1024:5,} MB  {errors.strip()[:90]}\n")
 
 
 def main() -> None:

@@ -69,7 +69,8 @@ def test_sources_take_turns(speed: ModuleType) -> None:
 def test_line_is_judged_by_its_lowest_times(speed: ModuleType, row: str, after: dict, cells: list[str]) -> None:
     line = speed.table_rows("full")[row].lines[0]
     count = {"count": 100} if "count" in after else {}
-    old, new = [{"value": 9.0} | count, {"value": 6.0} | count], [after, after | {"value": 8.0}]
+    old = [{"value": 9.0} | count, {"value": 6.0} | count]
+    new = [after, after | {"value": 8.0}]
     assert speed.line_cells(line, {line.job: old}, {line.job: new}, has_aim=True)[1:] == ["6.00 s", *cells]
 
 
@@ -77,7 +78,8 @@ def test_line_is_judged_by_its_lowest_times(speed: ModuleType, row: str, after: 
 def test_whole_table_replaces_the_one_in_the_guide(
     speed: ModuleType, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    page, old = Path(shutil.copy(speed.PAGE, tmp_path)), speed.PAGE.read_text(encoding="utf-8")
+    page = Path(shutil.copy(speed.PAGE, tmp_path))
+    old = speed.PAGE.read_text(encoding="utf-8")
     seconds = {
         Path(speed.BASELINE): 7.0,
         Path(speed.STORM_BASELINE): 3.0,
@@ -90,13 +92,14 @@ def test_whole_table_replaces_the_one_in_the_guide(
     monkeypatch.setattr(speed, "unpack", lambda commit, _: Path(commit))
     monkeypatch.setattr(speed, "_python", lambda *_: "")
     figures = ("value", "hour", "lab", *speed.JOB_COMMANDS.values())
-    monkeypatch.setattr(speed, "run_job", lambda one, *_, **__: dict.fromkeys(figures, seconds[one]))
+    monkeypatch.setattr(speed, "run_job", lambda source, *_, **__: dict.fromkeys(figures, seconds[source]))
     speed.main(["--write", "--size", "full"])
     printed = capsys.readouterr().out
     assert "| Skip ahead by 1 h, 7 VMs (elapsed) | 7.00 s | 1.00 s | 7.00 | 5 times as fast | yes |" in printed
     assert "8,000 VMs | 500 ms | 1.00 s | 0.50 | 0.95 times as fast | no |" in printed
     assert "| 1,000 live migrations at once, SMB | 3.00 s | 1.00 s | 3.00 | 2 times as fast | yes |" in printed
-    head, tail = old.partition("<!-- speed -->")[0], old.partition("<!-- end of speed -->")[2]
+    head = old.partition("<!-- speed -->")[0]
+    tail = old.partition("<!-- end of speed -->")[2]
     new = page.read_text(encoding="utf-8")
     assert new.startswith(head) and new.endswith(tail)
     table = new.removeprefix(head).removesuffix(tail)

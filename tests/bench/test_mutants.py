@@ -35,7 +35,8 @@ def test_only_mutants_that_change_nothing_or_are_not_reached_survive() -> None:
 
 def test_subjects_and_equivalent_mutants_name_what_exists(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.syspath_prepend(BENCH)
-    command, sources = importlib.import_module("mutants"), {}
+    command = importlib.import_module("mutants")
+    sources = {}
     for subject in command.SUBJECTS.values():
         assert all((command.TOP / path).exists() for path in subject.tests)
         sources |= {Path(path).stem: (command.TOP / "hvgui" / path).read_text("utf-8") for path in subject.modules}

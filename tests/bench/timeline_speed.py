@@ -1,8 +1,8 @@
-"""How quick the timeline is, by hand: `python tests/bench/timeline_speed.py [SAMPLE]`.
+"""Times the timeline: `python tests/bench/timeline_speed.py [SAMPLE]`.
 
-Prints what a paint of the strip costs (with 50,000 warnings and errors, and again with what is kept from the last
-one), and how long it takes in the window from the wish to see a moment until everything shows it, of which how much is
-the main thread's own. The lab is played for a while first.
+Prints how long painting the strip takes with 50,000 warnings and errors, with and without its cached background. It
+also prints how long the window takes to show a past moment, and the main thread's part of that. The lab first runs for
+a while.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ def middle(values: list[float]) -> float:
 
 
 def looks(app: Application) -> None:
-    """From the wish to the moment that is shown, at moments all over the line."""
+    """Print how long it takes to show random moments, and to return to the present."""
     bridge, bar = app.bridge, app.window.time_row
     assert bridge is not None
     assert bar.strip is not None
@@ -55,7 +55,8 @@ def looks(app: Application) -> None:
     walls, works = [], []
     for _ in range(_LOOKS):
         moment = source.randrange(bar.strip.past.present_ns)
-        wall, work = time.perf_counter(), time.thread_time()
+        wall = time.perf_counter()
+        work = time.thread_time()
         bar.strip.go_to(moment)
         while bridge.timeline is None or bridge.timeline.looking_at_ns != moment or bridge.time_ns != moment:
             QApplication.processEvents(QEventLoop.ProcessEventsFlag.WaitForMoreEvents)
@@ -75,7 +76,7 @@ def looks(app: Application) -> None:
 
 
 def paints(app: Application) -> None:
-    """A paint with everything new, and one with only the handles new."""
+    """Print how long painting takes from scratch, and when only the handles have moved."""
     strip = app.window.time_row.strip
     assert strip is not None
     end = strip.past.present_ns

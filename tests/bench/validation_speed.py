@@ -1,8 +1,8 @@
-"""How long a validation takes, and what the window feels of it: `python tests/bench/validation_speed.py [SAMPLE]`.
+"""Times validation, and how much it delays the window: `python tests/bench/validation_speed.py [SAMPLE]`.
 
-Prints the seconds of all tests on the sample (todays-maximum: 64 nodes, 8,000 VMs) flat out and with rests for the
-window, of the report, and how late a 10 ms timer of the main thread comes beside the validation in its thread.
-Figures count on a quiet machine only.
+Prints the seconds for all tests on the sample (todays-maximum: 64 nodes, 8,000 VMs), with and without pauses for the
+window, and for the report. Then it prints how late a 10 ms timer of the main thread fires while validation runs.
+The results only count on a quiet computer.
 """
 
 from __future__ import annotations
@@ -49,7 +49,9 @@ class Beat(QObject):
 def beside_the_window(cluster: Cluster, folder: Path) -> list[float]:
     """Lateness in milliseconds while validations and their reports run one after another."""
     application = QCoreApplication(sys.argv[:1])
-    beat, work, rounds = Beat(), ValidationWork(application), [0]
+    beat = Beat()
+    work = ValidationWork(application)
+    rounds = [0]
     os.environ["XDG_DATA_HOME"] = str(folder)
 
     def again(_done: FinishedValidation | None = None) -> None:
@@ -73,7 +75,7 @@ def main() -> None:
     cluster = Cluster(sample(name))
     report = validate(cluster, ValidationPlan())
     say(f"{name}: {len(report.results)} tests in {report.seconds:.2f} s flat out")
-    for result in sorted(report.results, key=lambda one: -one.seconds)[:3]:
+    for result in sorted(report.results, key=lambda result: -result.seconds)[:3]:
         say(f"  {result.id} {1000 * result.seconds:.0f} ms")
     say(f"with rests {validate(cluster, ValidationPlan(), PacedProgress(lambda: False)).seconds:.2f} s")
     began = time.monotonic()
@@ -81,8 +83,9 @@ def main() -> None:
     say(f"report of {size / 1e6:.1f} MB in {time.monotonic() - began:.2f} s")
     with tempfile.TemporaryDirectory() as folder:
         late = beside_the_window(cluster, Path(folder))
-    middle, most = late[len(late) // 2], late[len(late) * 99 // 100]
-    say(f"timer late by {middle:.1f} ms (median), {most:.1f} ms (p99), {late[-1]:.1f} ms (most)")
+    median = late[len(late) // 2]
+    p99 = late[len(late) * 99 // 100]
+    say(f"timer late by {median:.1f} ms (median), {p99:.1f} ms (p99), {late[-1]:.1f} ms (most)")
 
 
 if __name__ == "__main__":

@@ -59,7 +59,8 @@ def _milliseconds(act: Callable[[], object]) -> float:
 
 def _measure(app: Opened) -> float:
     app.window.resize(1280, 800)
-    panes, cluster = app.window.panes, app.bridge.cluster
+    panes = app.window.panes
+    cluster = app.bridge.cluster
     volume = next(iter(cluster.volumes))
     panes.reveal(Ref(Kind.VOLUME, volume))
     while panes.details.volume is None:

@@ -22,15 +22,16 @@ from fault_product import all_cases, wrong_yes
 
 def main() -> int:
     """Try the cases. Return 1 if one gets a wrong yes."""
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--sample", type=int)
-    options.add_argument("--seed", type=int, default=0)
-    asked = options.parse_args()
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--sample", type=int)
+    parser.add_argument("--seed", type=int, default=0)
+    options = parser.parse_args()
     cases = all_cases()
     total = len(cases)
-    if asked.sample:
-        cases = random.Random(asked.seed).sample(cases, min(asked.sample, total))
-    began, wrong = time.process_time(), 0
+    if options.sample:
+        cases = random.Random(options.seed).sample(cases, min(options.sample, total))
+    began = time.process_time()
+    wrong = 0
     for case in cases:
         if questions := wrong_yes(case):
             wrong += 1

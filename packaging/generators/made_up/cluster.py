@@ -8,7 +8,9 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, NamedTuple
 
-MIB, GIB, TIB = 2**20, 2**30, 2**40
+MIB = 2**20
+GIB = 2**30
+TIB = 2**40
 Json = dict[str, Any]
 
 

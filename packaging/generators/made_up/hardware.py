@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from made_up.cluster import MIB, Host, Json, Vm
 
-WINDOWS, LINUX = "Windows Server 2022 Standard", "Ubuntu"
+WINDOWS = "Windows Server 2022 Standard"
+LINUX = "Ubuntu"
 
 
 def dvd_drive(controller: str, number: int, location: int, path: str | None = None) -> Json:

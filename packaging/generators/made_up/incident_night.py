@@ -13,7 +13,10 @@ _WORKER = f"{_PREFIX}Hyper-V-Worker"
 _VMMS = f"{_PREFIX}Hyper-V-VMMS"
 _LOGS = ("System", f"{_CLUSTER}/Operational", f"{_WORKER}-Admin", f"{_VMMS}-Admin")
 _JOINED = 1062
-_CRITICAL, _ERROR, _WARNING, _INFORMATION = 1, 2, 3, 4
+_CRITICAL = 1
+_ERROR = 2
+_WARNING = 3
+_INFORMATION = 4
 _FILE_IN_USE = ("%%2147942432", "0x80070020")
 
 

@@ -50,14 +50,17 @@ def scatter(spread: float, *key: object) -> float:
 
 def activity(rhythm: Rhythm, moment: datetime) -> float:
     """Return how busy a rhythm is at a local time, where 1 is its peak."""
-    day, hour = moment.weekday(), moment.hour
+    day = moment.weekday()
+    hour = moment.hour
     if rhythm is Rhythm.OFFICE:
         return _OFFICE_HOURS.get(hour, _IDLE) if day < _SATURDAY else _IDLE
     if rhythm is Rhythm.NIGHTLY:
         return _NIGHT_HOURS.get(hour, _IDLE)
     if rhythm is Rhythm.SATURDAY_NIGHT:
         is_batch = (day == _SATURDAY and hour >= 20) or (day == _SUNDAY and hour < 4)
-        return 1.0 if is_batch else max(_IDLE, 0.4 * activity(Rhythm.OFFICE, moment))
+        if is_batch:
+            return 1.0
+        return max(_IDLE, 0.4 * activity(Rhythm.OFFICE, moment))
     return 0.9
 
 
@@ -66,7 +69,9 @@ def vm_load(vm: Vm, moment: datetime) -> VmLoad:
     busy = activity(vm.rhythm, moment) * scatter(0.12, vm.guid, moment.toordinal(), moment.hour)
     share = 0.3 + 0.4 * busy if vm.is_dynamic else 0.7 + 0.1 * busy
     demand = int(vm.memory_bytes * share) // MIB * MIB
-    assigned = int(demand * _BUFFER) // (2 * MIB) * 2 * MIB if vm.is_dynamic else vm.memory_bytes
+    assigned = vm.memory_bytes
+    if vm.is_dynamic:
+        assigned = int(demand * _BUFFER) // (2 * MIB) * 2 * MIB
     iops = vm.iops * busy
     cpu_share = min(1.0, vm.cpu_share * busy)
     return VmLoad(cpu_share, demand, assigned, iops, iops * _BYTES_PER_IO, vm.network_bytes_per_second * busy)

@@ -10,7 +10,8 @@ from made_up.cluster import Host, Json, MadeUpCluster, Vm, Volume
 from made_up.loads import assigned_bytes, host_cpu_share, host_own_bytes, host_share, scatter, vm_load
 from made_up.sections import utc_text
 
-_HOUR, _DAY = timedelta(hours=1), timedelta(days=1)
+_HOUR = timedelta(hours=1)
+_DAY = timedelta(days=1)
 _WEEK_HOURS, _YEAR_DAYS = 168, 365
 _SAMPLE_SECONDS = 30
 READ_SHARE = 0.7
@@ -57,20 +58,24 @@ def history(cluster: MadeUpCluster) -> list[Json]:
     this_hour = cluster.collected.replace(minute=0, second=0)
     hours = [this_hour - back * _HOUR for back in range(_WEEK_HOURS, 0, -1)]
     days = [this_hour.replace(hour=0) - back * _DAY for back in range(_YEAR_DAYS, 0, -1)]
-    found = [series for vm in cluster.vms if vm.is_running for series in _of_vm(vm, hours)]
-    found += [series for host in cluster.hosts for series in _of_host(cluster, host, hours, days)]
-    found += [series for volume in cluster.volumes for series in _of_volume(cluster, volume, days)]
+    entries = [series for vm in cluster.vms if vm.is_running for series in _of_vm(vm, hours)]
+    entries += [series for host in cluster.hosts for series in _of_host(cluster, host, hours, days)]
+    entries += [series for volume in cluster.volumes for series in _of_volume(cluster, volume, days)]
     if cluster.drive_bytes:
         footprint = cluster.copies * sum(volume.size_bytes for volume in cluster.volumes)
-        found.append(series_of("PhysicalDisk.Capacity.Size.Total", {}, days, [cluster.pool_bytes] * len(days)))
-        found.append(series_of("PhysicalDisk.Capacity.Size.Used", {}, days, [footprint] * len(days)))
-    return found
+        entries.append(series_of("PhysicalDisk.Capacity.Size.Total", {}, days, [cluster.pool_bytes] * len(days)))
+        entries.append(series_of("PhysicalDisk.Capacity.Size.Used", {}, days, [footprint] * len(days)))
+    return entries
 
 
 def series_of(name: str, subject: Json, moments: Sequence[datetime], values: Sequence[float]) -> Json:
     """Return an entry of the section `history`."""
     # A volume grows by so little of its size in a day that it needs more digits.
-    digits = 7 if ".Size." in name else 2 if name.endswith(("Throughput.Total", "Bandwidth.Total")) else 3
+    digits = 3
+    if ".Size." in name:
+        digits = 7
+    elif name.endswith(("Throughput.Total", "Bandwidth.Total")):
+        digits = 2
 
     def rounded(value: float) -> str:
         return f"{value:.{digits}g}".replace("e+0", "e").replace("e+", "e")
@@ -88,7 +93,8 @@ def series_of(name: str, subject: Json, moments: Sequence[datetime], values: Seq
 
 
 def _of_vm(vm: Vm, hours: Sequence[datetime]) -> Iterator[Json]:
-    loads, subject = [vm_load(vm, hour) for hour in hours], {"Id": vm.guid}
+    loads = [vm_load(vm, hour) for hour in hours]
+    subject = {"Id": vm.guid}
     yield series_of("VM.Cpu.Usage", subject, hours, [round(100 * host_share(vm, load.cpu_share), 2) for load in loads])
     yield series_of("VM.Memory.Assigned", subject, hours, [load.assigned_bytes for load in loads])
     if vm.is_dynamic:
@@ -120,7 +126,8 @@ def _of_host(cluster: MadeUpCluster, host: Host, hours: Sequence[datetime], days
 
 
 def _of_volume(cluster: MadeUpCluster, volume: Volume, days: Sequence[datetime]) -> Iterator[Json]:
-    subject, free = {"Name": volume.name}, volume.size_bytes - cluster.used_bytes(volume)
+    subject = {"Name": volume.name}
+    free = volume.size_bytes - cluster.used_bytes(volume)
     ago = [(cluster.collected - day) / _DAY + scatter(1.0, volume.name, day.toordinal()) - 1 for day in days]
     available = [min(volume.size_bytes, free + volume.growth_bytes_per_day * days_ago) for days_ago in ago]
     yield series_of("Volume.Size.Total", subject, days, [volume.size_bytes] * len(days))
@@ -131,9 +138,11 @@ def migration_events(
     cluster: MadeUpCluster, vms: Sequence[Vm], nights: Sequence[datetime], per_night: int
 ) -> list[Json]:
     """Return the section `migrationEvents`: on each patch night, some of these VMs moved, one at a time."""
+    if len(cluster.hosts) < 2:
+        return []
     movable = [vm for vm in vms if vm.is_running and vm.is_clustered]
     events: list[Json] = []
-    for night in nights if len(cluster.hosts) > 1 else ():
+    for night in nights:
         moment = night
         ordered = sorted(movable, key=lambda vm: scatter(1.0, vm.guid, night.toordinal()))
         for vm in sorted(ordered[:per_night], key=lambda vm: vm.host.name):
@@ -157,8 +166,11 @@ def migration(
     memory_bytes = vm_load(vm, loaded_at or moment).assigned_bytes
     copying_seconds = 8 * memory_bytes / (_LINK_SHARE * cluster.migration_bits_per_second)
     # Most scatter a little, and a few are held up by something that no log shows.
-    seconds = (3.0 + copying_seconds) * chance.lognormvariate(0.0, 0.1) * (1.8 if chance.random() < 0.04 else 1)
-    source, blackout = f"{way[0].name}.{cluster.domain}", f"{chance.uniform(0.2, 0.9):.1f}"
+    seconds = (3.0 + copying_seconds) * chance.lognormvariate(0.0, 0.1)
+    if chance.random() < 0.04:
+        seconds *= 1.8
+    source = f"{way[0].name}.{cluster.domain}"
+    blackout = f"{chance.uniform(0.2, 0.9):.1f}"
     for event, last_property, took in ((20413, way[1].name, 0.0), (20415, blackout, round(seconds, 3))):
         moment += timedelta(seconds=took)
         properties = [vm.name, vm.guid.upper(), last_property]

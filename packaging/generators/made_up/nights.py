@@ -16,8 +16,11 @@ from made_up.loads import vm_load
 from made_up.measurements import READ_SHARE, migration, series_of
 from made_up.sections import utc_text
 
-_STEP, _STEPS = timedelta(minutes=15), 7 * 96
-_SECOND, _MINUTE = timedelta(seconds=1), timedelta(minutes=1)
+_STEP = timedelta(minutes=15)
+_STEPS = 7 * 96
+_PROBES_PER_STEP = 90
+_SECOND = timedelta(seconds=1)
+_MINUTE = timedelta(minutes=1)
 _MISSED_PER_WRITTEN = 5.6
 _REPAIR_BYTES_PER_SECOND = 760e6
 
@@ -57,19 +60,20 @@ def patch(
     cluster: MadeUpCluster, log: NightLog, hosts: Sequence[Host], vms: Sequence[Vm], start: datetime, minutes: float
 ) -> None:
     """Drain, update, restart and resume one node after the other. Only `vms` move; updates take about `minutes`."""
-    chance, moment = random.Random(f"{cluster.name} {start}"), start
+    chance = random.Random(f"{cluster.name} {start}")
+    moment = start
 
-    def tell(host: Host, provider: str, number: int) -> None:
+    def add_event(host: Host, provider: str, number: int) -> None:
         offset = (start.utcoffset() or timedelta()) // _MINUTE
         where = {"UtcOffsetMinutes": offset, "MachineName": f"{host.name}.{cluster.domain}", "Properties": []}
         about = {"ProviderName": f"Microsoft-Windows-{provider}", "Id": number, "TimeCreated": utc_text(moment)}
         log.events.append(about | where)
 
     for host in hosts:
-        own = [vm for vm in vms if vm.host is host and vm.is_running and vm.is_clustered]
-        targets = [chance.choice([other for other in cluster.hosts if other is not host]) for _ in own]
+        drained_vms = [vm for vm in vms if vm.host is host and vm.is_running and vm.is_clustered]
+        targets = [chance.choice([other for other in cluster.hosts if other is not host]) for _ in drained_vms]
         left = moment
-        for vm, target in zip(own, targets, strict=True):
+        for vm, target in zip(drained_vms, targets, strict=True):
             moment = migration(cluster, log.migrations, vm, (host, target), moment)
         for provider, number, seconds in (
             ("WindowsUpdateClient", 43, chance.uniform(40, 150)),
@@ -78,7 +82,7 @@ def patch(
             ("WindowsUpdateClient", 19, chance.uniform(100, 200)),
         ):
             moment += round(seconds) * _SECOND
-            tell(host, provider, number)
+            add_event(host, provider, number)
         if cluster.drive_bytes:
             written = written_per_second(cluster.vms, left + (moment - left) / 2) * (moment - left).total_seconds()
             missed = _MISSED_PER_WRITTEN * chance.uniform(0.8, 1.2) * written * cluster.copies / len(cluster.hosts)
@@ -86,7 +90,7 @@ def patch(
             log.absences.append(Absence(host, left, moment, repaired, missed))
             moment = repaired
         moment += chance.randint(30, 150) * _SECOND
-        for vm, target in zip(own, targets, strict=True):
+        for vm, target in zip(drained_vms, targets, strict=True):
             moment = migration(cluster, log.migrations, vm, (target, host), moment)
         moment += chance.randint(60, 240) * _SECOND
 
@@ -103,8 +107,10 @@ def resync_history(cluster: MadeUpCluster, log: NightLog) -> list[Json]:
     moments = [last - back * _STEP for back in range(_STEPS, 0, -1)]
 
     def average(host: Host, start: datetime) -> float:
-        own = [one for one in log.absences if one.host is host and one.left < start + _STEP and start < one.repaired]
-        return sum(one.bytes_at(start + _STEP * (part + 0.5) / 90) for one in own for part in range(90)) / 90
+        absences = [absence for absence in log.absences if absence.host is host]
+        absences = [absence for absence in absences if absence.left < start + _STEP and start < absence.repaired]
+        probes = [start + _STEP * (part + 0.5) / _PROBES_PER_STEP for part in range(_PROBES_PER_STEP)]
+        return sum(absence.bytes_at(probe) for absence in absences for probe in probes) / _PROBES_PER_STEP
 
     return [
         series_of("ClusterNode.Storage.Degraded", {"Name": host.name}, moments, [average(host, at) for at in moments])

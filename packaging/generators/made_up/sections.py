@@ -89,8 +89,9 @@ def _adapter(network: int) -> str:
 def _cluster(cluster: MadeUpCluster) -> Json:
     level = cluster.release.functional_level
     about: Json = {"Name": cluster.name, "Domain": cluster.domain, "SameSubnetDelay": 1000}
-    about["SameSubnetThreshold"] = 20 if level >= 10 else 10 if level else 5
+    about["SameSubnetThreshold"] = 5
     if level:
+        about["SameSubnetThreshold"] = 20 if level >= 10 else 10
         about["DynamicQuorum"] = 1
     if level >= 9:
         about |= {"ClusterFunctionalLevel": level, "S2DEnabled": int(bool(cluster.drive_bytes))}
@@ -163,7 +164,9 @@ def _owner(cluster: MadeUpCluster, row: int) -> str:
 
 
 def _cluster_disk(cluster: MadeUpCluster, volume: Volume) -> str:
-    return f"Cluster Virtual Disk ({volume.name})" if cluster.drive_bytes else f"Cluster Disk {volume.name}"
+    if cluster.drive_bytes:
+        return f"Cluster Virtual Disk ({volume.name})"
+    return f"Cluster Disk {volume.name}"
 
 
 def _shared_volume(cluster: MadeUpCluster, volume: Volume, row: int) -> Json:
@@ -230,7 +233,8 @@ def _group(vm: Vm) -> Json:
 
 
 def _vm(cluster: MadeUpCluster, vm: Vm) -> Json:
-    load, is_modern = vm_load(vm, cluster.collected), cluster.release.functional_level > 0
+    load = vm_load(vm, cluster.collected)
+    is_modern = cluster.release.functional_level > 0
     holds_memory = vm.state in ("Running", "Paused")
     described: Json = {
         "ComputerName": vm.host.name,
@@ -295,4 +299,6 @@ def _path(vm: Vm, disk: Disk, row: int, depth: int) -> str:
     name = re.sub(r'[<>:"/\\|?*]', "_", vm.name)
     folder = r"D:\Hyper-V" if disk.volume is None else rf"C:\ClusterStorage\{disk.volume.name}"
     stem = rf"{folder}\{name}\{name}" + (f"-data{row}" if row else "")
-    return f"{stem}_{guid_of(vm.guid, row, depth).upper()}.avhd" if depth else f"{stem}.vhd"
+    if depth:
+        return f"{stem}_{guid_of(vm.guid, row, depth).upper()}.avhd"
+    return f"{stem}.vhd"

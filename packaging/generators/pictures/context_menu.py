@@ -17,7 +17,8 @@ class ContextMenuScene(Scene):
 
     def play(self) -> None:
         """Take the picture."""
-        window, (panes, bridge) = self._app.window, self.open_sample(newest_edition("todays-business"))
+        window = self._app.window
+        panes, bridge = self.open_sample(newest_edition("todays-business"))
         self._skip_to(180)  # so that the graphs have some history
         panes.reveal(vm_ref(next(vm.id for vm in bridge.cluster.vms.values() if vm.name == _VM)))
         self._settle(1500)

@@ -17,7 +17,8 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from pictures.png import write_png
 from pictures.scene import Scene
 
-_WINDOW, _DIALOG = QSize(1280, 772), QSize(984, 648)
+_WINDOW = QSize(1280, 772)
+_DIALOG = QSize(984, 648)
 _TITLE_HEIGHT, _MARGIN = 28, 12
 _TITLE_COLOR = QColor("#33415c")
 _FRAMES_PER_JOB, _FRAME_SECONDS = 18, 0.14

@@ -38,14 +38,15 @@ class OverviewScene(Scene):
         self._wait(lambda: bridge.time_ns > 120_000_000_000)  # so that the graphs have some history
         bridge.session.set_speed(_SPEED)
         cards = panes.details.overview.cards
-        vm = next(one.id for one in bridge.cluster.vms.values() if one.name == _VM)
-        node = next(one.id for one in bridge.cluster.nodes.values() if one.name == _TARGET)
+        vm = next(record.id for record in bridge.cluster.vms.values() if record.name == _VM)
+        node = next(record.id for record in bridge.cluster.nodes.values() if record.name == _TARGET)
         self._record_for(0.7)
         cards.select((vm_ref(vm),))
         self._record_for(0.5)
         target = cards.placed.rect_of(node_ref(node))
         assert target is not None  # noqa: S101  every node has a card
-        data, place = vms_as_mime((vm,)), target.center().toPoint()
+        data = vms_as_mime((vm,))
+        place = target.center().toPoint()
         held = (Qt.DropAction.MoveAction, data, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier)
         QApplication.sendEvent(cards, QDragEnterEvent(QPoint(place), *held))
         QApplication.sendEvent(cards, QDragMoveEvent(place, *held))

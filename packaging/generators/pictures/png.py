@@ -60,8 +60,8 @@ def _channels(colors: np.ndarray) -> np.ndarray:
 
 
 def _palette(pictures: list[np.ndarray]) -> np.ndarray:
-    found, counts = np.unique(np.concatenate(pictures), return_counts=True)
-    colors = found[np.argsort(-counts, kind="stable")].tolist()
+    distinct, counts = np.unique(np.concatenate(pictures), return_counts=True)
+    colors = distinct[np.argsort(-counts, kind="stable")].tolist()
     # The shades of gray in text would crowd out the red and green of small icons, so each rough color gets a place.
     rough: dict[int, int] = {}
     for color in colors:
@@ -71,7 +71,8 @@ def _palette(pictures: list[np.ndarray]) -> np.ndarray:
 
 def _nearest(pixels: np.ndarray, palette: np.ndarray) -> np.ndarray:
     """Return the nearest entry for each pixel. The search is exact, so that pale backgrounds stay distinct."""
-    used, entries = np.unique(pixels), _channels(palette)
+    used = np.unique(pixels)
+    entries = _channels(palette)
     nearest = np.zeros(1 << 24, dtype=np.uint8)
     nearest[used] = ((entries**2).sum(axis=1) - 2.0 * _channels(used) @ entries.T).argmin(axis=1)
     return nearest[pixels]

@@ -33,7 +33,9 @@ class Scene:
     """The names of its files, without extension."""
 
     def __init__(self, app: Application, into: Path, folder: Path) -> None:
-        self._app, self._into, self._folder = app, into, folder
+        self._app = app
+        self._into = into
+        self._folder = folder
 
     def play(self) -> None:
         """Write the pictures."""
@@ -42,7 +44,8 @@ class Scene:
     def open_sample(self, name: str) -> tuple[LabPanes, Bridge]:
         """Open a sample as a saved lab, so that its clock is paused."""
         lab = Path(tempfile.mkdtemp(dir=self._folder), f"{name}.hvlab")
-        window, before = self._app.window, self._app.bridge
+        window = self._app.window
+        before = self._app.bridge
         Session.new(load_sample(name).record, path=lab, name=sample_title(name)).close()
         self._app.open_first(str(lab))
         window.show()
@@ -84,7 +87,8 @@ class Scene:
 
     def _with_context_menu(self, panes: LabPanes, highlighted_command: str = "") -> QImage:
         """Return a picture of the window with the menu of what is selected in the tree."""
-        window, tree = self._app.window, panes.inventory.tree
+        window = self._app.window
+        tree = panes.inventory.tree
         place = tree.viewport().mapTo(window, tree.visualRect(tree.currentIndex()).topLeft() + _INTO_ROW)
         tree.menu_wanted.emit(window.mapToGlobal(place))
         menu = window.findChildren(QMenu, "context menu")[-1]

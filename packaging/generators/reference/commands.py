@@ -28,14 +28,16 @@ def _section(parser: argparse.ArgumentParser) -> str:
     if notes:
         parts.append(f"```text\n{notes}\n```\n")
     for action in inner:
-        parts.extend(_section(one) for one in action.choices.values())
+        parts.extend(map(_section, action.choices.values()))
     return "\n".join(part for part in parts if part)
 
 
 def _row(action: argparse.Action) -> tuple[str, str] | None:
     if isinstance(action, argparse._HelpAction | argparse._SubParsersAction):
         return None
-    name = str(action.metavar or action.dest) if not isinstance(action.metavar, tuple) else " ".join(action.metavar)
+    name = str(action.metavar or action.dest)
+    if isinstance(action.metavar, tuple):
+        name = " ".join(action.metavar)
     if action.choices is not None and action.metavar is None:
         name = ", ".join(str(choice) for choice in action.choices)
     takes = "" if action.nargs == 0 else f" {name}"

@@ -141,19 +141,19 @@ def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
     if issubclass(kind, CancelRequest):
         return {"vm": ("a VM or a pattern", True)}
     record = sample("article-lab")
-    found: dict[str, tuple[str, bool]] = {}
+    keys: dict[str, tuple[str, bool]] = {}
     for field in msgspec.structs.fields(kind):
         if field.name == "vm":
-            found["vm"] = ("a VM or a pattern", field.required)
+            keys["vm"] = ("a VM or a pattern", field.required)
             continue
-        asked = _asked(field.name, field.type, record)
-        is_needed = field.required and field.name != "guid" and len(asked) == 1
-        for key, expected in asked.items():
-            found.setdefault(key, (expected or _TABLES[key], is_needed))
-    return found
+        read_keys = _keys_read(field.name, field.type, record)
+        is_needed = field.required and field.name != "guid" and len(read_keys) == 1
+        for key, expected in read_keys.items():
+            keys.setdefault(key, (expected or _TABLES[key], is_needed))
+    return keys
 
 
-def _asked(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
+def _keys_read(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
     table = RecordingTable()
     reader = reader_of(name, kind)
     with suppress(ScenarioError):
@@ -167,19 +167,21 @@ def _asked(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
         return table.expected_by_key | _AFTER_THE_FOLDER
     if reader:
         return table.expected_by_key
-    only = next((one for one in get_args(kind) if one not in (NoneType, Ellipsis)), kind)
-    several = next((one for one in (kind, only) if get_origin(one) is tuple), None)
-    if several is not None:
-        return dict.fromkeys(table.expected_by_key, _list_of(get_args(several)[0]))
-    if only in _NAMED:
-        return dict.fromkeys(table.expected_by_key, f"a {_NAMED[only]}")
+    inner_type = next((argument for argument in get_args(kind) if argument not in (NoneType, Ellipsis)), kind)
+    tuple_type = next((candidate for candidate in (kind, inner_type) if get_origin(candidate) is tuple), None)
+    if tuple_type is not None:
+        return dict.fromkeys(table.expected_by_key, _list_of(get_args(tuple_type)[0]))
+    if inner_type in _NAMED:
+        return dict.fromkeys(table.expected_by_key, f"a {_NAMED[inner_type]}")
     return table.expected_by_key
 
 
 def _list_of(kind: Any) -> str:
     if kind in _NAMED:
         return f"a list of {_NAMED[kind]}s"
-    return f"a list of {_one_of(list(choice_names(kind)))}" if kind is not str else "a list of strings"
+    if kind is not str:
+        return f"a list of {_one_of(list(choice_names(kind)))}"
+    return "a list of strings"
 
 
 def request_keys(*subjects: str) -> str:
