@@ -11,7 +11,7 @@
     <p>
       A cluster manager with a simulated cluster inside. Load the inventory of your own cluster or a sample, live
       migrate virtual machines, and simulate link and node failures. See in advance how long each step takes and which
-      clients will notice. Nothing is changed in a real cluster.
+      clients will notice. A real cluster is only changed if you allow that and confirm each step.
     </p>
     <p>Features:</p>
     <ul>
