@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import GIGABIT, Link
+from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import FileSystem, San, VirtualDisk
 from hvgui.cluster.records.tasks import Guess, StorageWork, Task, TaskKind
@@ -117,12 +118,14 @@ def storage_work(
 
 
 def copy_time_text(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return how long the real cluster may take to copy the files of a VM whose size wasn't read, such as for an
-    export. Empty: it was read, or there is no bound."""
-    unread_bytes = max_unread_bytes(cluster, vm)
-    if not unread_bytes:
+    """Return how long the real cluster may take to copy the files of a VM, such as for an export.
+
+    Empty: the time rests on no guess.
+    """
+    if not vm.disks:
         return ""
-    known_bytes = sum(disk.file_bytes for disk in vm.disks)
+    unread_bytes = max_unread_bytes(cluster, vm)
+    known_bytes = sum(disk.file_bytes for disk in files(vm.snapshots, vm.disks).values())
     work = storage_work(cluster, WorkKind.COPY, vm.disks[0], known_bytes, offloading.NO_OFFLOAD, unread_bytes)
     return "" if work is None else format_time_range(work.low_seconds, work.high_seconds)
 

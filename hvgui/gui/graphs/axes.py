@@ -24,7 +24,9 @@ _ROOM_ABOVE = 1.12
 _TIME_STEPS = (
     0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30,
     60, 120, 300, 600, 900, 1800, 3600, 7200, 14_400, 21_600, 43_200, 86_400,
+    *(days * 86_400 for days in (2, 5, 10, 30, 60, 90, 180, 360)),
 )  # fmt: skip
+_DISTANCE_UNITS = ((30 * 86_400, "mo"), (86_400, "d"), (3600, "h"), (60, "min"))
 
 LEFT_WIDTH = 62
 """The common width of left rulers, which aligns charts above each other."""
@@ -167,7 +169,7 @@ def ticks_since(began_seconds: float, end_seconds: float, max_ticks: int) -> Tic
 def _distance_label(seconds: float) -> str:
     if not seconds:
         return tr("now")
-    size, unit = next((pair for pair in ((86_400, "d"), (3600, "h"), (60, "min")) if seconds % pair[0] == 0), (1, "s"))
+    size, unit = next((pair for pair in _DISTANCE_UNITS if seconds % pair[0] == 0), (1, "s"))
     return f"{seconds / size:+.4g} {unit}"
 
 

@@ -423,6 +423,14 @@ class _LivePlot(Plot):
             label.setVisible(line.isVisible())
         for limit, items in zip(visible_limits, self._limits, strict=False):
             self._place_limit(limit, *items)
+            self._keep_clear_of_now(items[1], now_seconds)
+
+    def _keep_clear_of_now(self, label: QGraphicsSimpleTextItem, now_seconds: float) -> None:
+        """Move a label at the left edge behind the "now" line, if that would strike it through."""
+        start, end, _ = self._range
+        now_pixels = (now_seconds - start) / (end - start) * self.columns
+        if 0 < now_pixels < label.boundingRect().width() + 2 * _LABEL_GAP:
+            label.setX(now_seconds)
 
     def _add_limit_items(self) -> None:
         line = QGraphicsLineItem()

@@ -80,7 +80,13 @@ class JobGraph(QWidget):
         span = self._span_of_finished() if view.span is None else view.span()
         curves = view.curves()
         self.chart.show_curves(
-            curves, now_seconds, began_seconds=began_seconds, bands=bands, title=view.title, span=span
+            curves,
+            now_seconds,
+            began_seconds=began_seconds,
+            limits=view.limits,
+            bands=bands,
+            title=view.title,
+            span=span,
         )
 
     def _span_of_finished(self) -> Span | None:

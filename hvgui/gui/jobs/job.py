@@ -303,7 +303,7 @@ class Job(QObject, Generic[D]):
         self.ended_ns = None
         if phase.is_over:
             self.ended_ns = max(self.ends_ns(), default=0) or self.bridge.time_ns
-        if phase is JobPhase.DONE and self.bytes_left.last_value:
+        if phase is JobPhase.DONE and self.bytes_left.has_readings:
             self.bytes_left.add(in_seconds(self.ended_ns or 0), 0.0)
         self.phase = phase
         self.phase_changed.emit()

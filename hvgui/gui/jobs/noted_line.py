@@ -19,6 +19,11 @@ class NotedLine:
         self._points: list[tuple[float, float]] = []
 
     @property
+    def has_readings(self) -> bool:
+        """Whether anything was noted."""
+        return bool(self._points)
+
+    @property
     def last_value(self) -> float:
         """The latest reading, or 0 if there is none."""
         if not self._points:

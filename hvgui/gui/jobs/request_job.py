@@ -56,6 +56,11 @@ class RequestJob(Job[Draft]):
         """Return what the draft will do. `time` is `about 8 s` or a range, and empty if it takes no time."""
         raise NotImplementedError
 
+    @property
+    def promise_rating(self) -> Rating:
+        """A promise that names its own price is a warning, so that other warnings don't take its place."""
+        return Rating.GOOD
+
     def views(self) -> list[GraphView]:
         """Return the views of its graph, beginning with the one in which it makes the most visible difference."""
         raise NotImplementedError
@@ -181,7 +186,7 @@ class RequestJob(Job[Draft]):
 
     def promising(self, time: str, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
         """Return the answer for a draft that can be sent. If a remark leads, the promise moves to the gray line."""
-        answer = brief_of(self.promise(time), Rating.GOOD, remarks, details)
+        answer = brief_of(self.promise(time), self.promise_rating, remarks, details)
         return replace(answer, outcome=" ".join(filter(None, (answer.outcome, *self.notes()))))
 
     # The left side

@@ -17,7 +17,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.graphs.live_chart import Curve, LimitLine
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
@@ -54,6 +54,7 @@ class GraphView:
     """What is assumed or not known."""
     is_measured: bool = True
     """False if its solid line is worked out from a few points, between which no poll is missing."""
+    limits: Sequence[LimitLine] = ()
 
 
 def forecast_line(job: Job[Any], metric: Metric) -> Line:

@@ -30,6 +30,7 @@ from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.features.storage.move_storage import dialog as move_storage
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.pool import drives_dialog
+from hvgui.gui.features.storage.pool.drives_job import DrivesJob
 from hvgui.gui.features.vms.checkpoints import dialogs as checkpoints
 from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob, DeleteCheckpointJob, TakeCheckpointJob
 from hvgui.gui.features.vms.import_export import export_dialog, new_vm_dialog
@@ -64,7 +65,7 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     AddNodeJob: add_node_dialog.dialog_of_job,
     shutdown_dialog.ShutdownJob: shutdown_dialog.dialog_of_job,
     extend_dialog.ExtendJob: extend_dialog.dialog_of_job,
-    drives_dialog.DrivesJob: drives_dialog.dialog_of_job,
+    DrivesJob: drives_dialog.dialog_of_job,
 }
 """For each kind of job, the function that builds a dialog around one."""
 

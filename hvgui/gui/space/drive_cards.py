@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
 from typing import cast
 
 from PySide6.QtCore import QPoint, QPointF, QRectF, Qt
@@ -18,11 +18,11 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QSizePolicy
 
-from hvgui.cluster.records.storage_pool import Drive, DriveState
+from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState
 from hvgui.cluster.rules.pool_capacity import capacity, data_shares
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, text_width, write
+from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color
 from hvgui.gui.model.cluster_view import ClusterView
@@ -33,7 +33,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized
 
 _GAP = 10
@@ -64,6 +64,10 @@ class DriveSlot:
     description: str
     is_weak: bool = False
     """It works, but has a warning."""
+    is_new: bool = False
+    """A job has added it."""
+    is_planned: bool = False
+    """The pool doesn't have it yet."""
 
 
 @dataclass(frozen=True)
@@ -111,6 +115,33 @@ def cards_of(view: ClusterView) -> tuple[NodeDrives, ...]:
             NodeDrives(node_ref(node.id), node.name, node_look(node), node_drives_text(cluster, node.id), slots)
         )
     return tuple(cards)
+
+
+def with_planned_drives(cards: Sequence[NodeDrives], drives: Sequence[Drive]) -> tuple[NodeDrives, ...]:
+    """Return the cards with empty drives that are yet to come, at the end or in the place of old ones."""
+    changed = []
+    for card in cards:
+        planned = {drive_ref(drive.key): drive for drive in drives if node_ref(drive.node) == card.ref}
+        if not planned:
+            changed.append(card)
+            continue
+        slots = {slot.ref: slot for slot in card.slots}
+        for ref, drive in planned.items():
+            description = tr("New drive: {drive}", drive=drive_title(drive))
+            slots[ref] = DriveSlot(ref, drive.is_cache, "", "", 0.0, None, description, is_planned=True)
+        note = counted(len(planned), "{count} new drive", "{count} new drives")
+        changed.append(replace(card, note=(note, "accent"), slots=tuple(slots.values())))
+    return tuple(changed)
+
+
+def with_marked_drives(cards: Sequence[NodeDrives], keys: Collection[DriveKey]) -> tuple[NodeDrives, ...]:
+    """Return the cards with these drives marked as new."""
+    refs = set(map(drive_ref, keys))
+    marked = []
+    for card in cards:
+        slots = tuple(replace(slot, is_new=slot.ref in refs) for slot in card.slots)
+        marked.append(replace(card, slots=slots))
+    return tuple(marked)
 
 
 class DriveCards(PaintedChart):
@@ -265,6 +296,10 @@ class DriveCards(PaintedChart):
 
     def _paint_slot(self, painter: QPainter, slot: DriveSlot, area: QRectF) -> None:
         scheme = colors()
+        if slot.is_planned:
+            dashed_box(painter, area, 3, self.inks.accent)
+            write(painter, area, "+", self.inks.bold, self.inks.accent, CENTER)
+            return
         is_lost = slot.tone == "bad"
         is_away = slot.tone == "warning" and not slot.is_weak
         edge = scheme.border
@@ -292,3 +327,5 @@ class DriveCards(PaintedChart):
             if slot.missing_share is not None:
                 used.setHeight(min(used.height(), max(_MIN_MISSING, slot.missing_share * area.height())))
                 box(painter, used, 2, line_color(ColorRole.STALL))
+        if slot.is_new and not (is_lost or is_away or slot.is_weak):
+            box(painter, area, 3, None, self.inks.accent, 1.5)

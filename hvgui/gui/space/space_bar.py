@@ -27,8 +27,9 @@ _MIN_JOB_WIDTH = 7.0
 _MIN_VOLUME_SHARE = 0.8
 """The volume keeps this share of the width, however far beyond its end the disks can grow."""
 _MIN_LABEL_LETTERS = 12
-_OF_JOB = (SpacePartKind.NEW, SpacePartKind.FOCUS, SpacePartKind.LEAVING)
-_DASHED = (SpacePartKind.NEW, SpacePartKind.LEAVING)
+_OF_JOB = (SpacePartKind.NEW, SpacePartKind.FOCUS, SpacePartKind.LEAVING, SpacePartKind.GAINED)
+_DASHED = (SpacePartKind.NEW, SpacePartKind.LEAVING, SpacePartKind.GAINED)
+_EMPTY = (SpacePartKind.FREE, SpacePartKind.GAINED)
 
 
 class SpaceBar(PaintedChart):
@@ -122,13 +123,13 @@ class SpaceBar(PaintedChart):
 
     def _boxes(self) -> list[tuple[SpacePart, QRectF]]:
         parts = self.picture.parts
-        file_bytes = sum(part.size_bytes for part in parts if part.kind is not SpacePartKind.FREE)
+        file_bytes = sum(part.size_bytes for part in parts if part.kind not in _EMPTY)
         # With deduplication, files are larger than the space that they take.
         file_scale = self.picture.taken_bytes / max(1, file_bytes)
         boxes = []
         left = position_bytes = 0.0
         for part in parts:
-            if part.kind is SpacePartKind.FREE:
+            if part.kind in _EMPTY:
                 position_bytes += part.size_bytes
             else:
                 position_bytes += part.size_bytes * file_scale

@@ -32,6 +32,8 @@ class SpacePartKind(enum.Enum):
     NEW = enum.auto()
     LEAVING = enum.auto()
     FREE = enum.auto()
+    GAINED = enum.auto()
+    """The free space that an extension adds."""
 
 
 @dataclass(frozen=True)
@@ -78,6 +80,8 @@ class SpaceChange:
     """The part of booked files that only takes its space at the end, as the memory file of a moved VM does."""
     is_minimum: bool = False
     """Whether the size of a file that is copied wasn't read."""
+    gained_bytes: int = 0
+    """The part of the volume's size that the job adds."""
 
 
 NO_CHANGE = SpaceChange()
@@ -145,7 +149,7 @@ def space_picture(
         note = _growth_note(change)
         parts.append(SpacePart(SpacePartKind.NEW, change.label, change.added_bytes, note, is_minimum=change.is_minimum))
     if use.size is not None:
-        parts += _free_parts(use.size, used_bytes)
+        parts += _free_parts(use.size, used_bytes, change.gained_bytes)
     return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes, excess_bytes)
 
 
@@ -238,11 +242,14 @@ def _parts_without_vm(use: SpaceUse, unexplained_bytes: int, whole_bytes: int) -
         yield SpacePart(SpacePartKind.NO_VM, label, unexplained_bytes, note)
 
 
-def _free_parts(size: PlaceSize, taken_bytes: int) -> Iterator[SpacePart]:
+def _free_parts(size: PlaceSize, taken_bytes: int, gained_bytes: int) -> Iterator[SpacePart]:
     free_bytes = size.size_bytes - taken_bytes
     unbacked_bytes = min(free_bytes, size.size_bytes - size.used_bytes - size.room_bytes)
-    if free_bytes > unbacked_bytes:
-        yield SpacePart(SpacePartKind.FREE, tr("Free"), free_bytes - unbacked_bytes)
+    gained_bytes = max(0, min(gained_bytes, free_bytes) - unbacked_bytes)
+    if free_bytes > unbacked_bytes + gained_bytes:
+        yield SpacePart(SpacePartKind.FREE, tr("Free"), free_bytes - unbacked_bytes - gained_bytes)
+    if gained_bytes:
+        yield SpacePart(SpacePartKind.GAINED, tr("New space"), gained_bytes)
     if unbacked_bytes > 0:
         note = tr("The volume is thin, and shows this space as free. Its pool runs full first.")
         yield SpacePart(SpacePartKind.FREE, tr("No room in the pool"), unbacked_bytes, note)

@@ -6,8 +6,12 @@ from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS
+from hvgui.cluster.rules.past_use import days_until_full
 from hvgui.cluster.rules.pool_capacity import capacity, usable_bytes, usual_resiliency
 from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_facts import is_use_known
+from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, World
@@ -17,6 +21,8 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.servicing import NodeMemoryRequest
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume, LunExtension
 from hvgui.requests.storage.pool import AddDrives
+
+_FORESEEABLE_DAYS = 3 * 365
 
 
 def growth_forecast_text(world: World, request: Request, should_stop: Callable[[], bool]) -> str:
@@ -46,15 +52,11 @@ def outgrows_pool(cluster: Cluster, request: Request) -> bool:
 
 def extension_text(extension: LunExtension) -> str:
     """Return the space that an extension gives, and then what it takes of a pool."""
-    after = extension.cluster.fork()
-    for record in extension.records():
-        after.put(record)
-    if extension.volume is None:
-        text = f"{extension.name} will have {format_bytes(extension.new_bytes)} and stay online."
-    else:
-        free = format_bytes(max(0, room_bytes(after, after.volumes[extension.volume.id])))
-        text = f"{extension.name} will have {free} free and stay online."
+    after = extension.cluster_afterward()
+    text = _new_space_text(extension, after)
     if extension.in_pool is None:
+        if not is_imported(after):  # A made-up SAN has room for anything.
+            return text
         return f"If {after.sans[extension.lun.san].name} has the space, {text}"
     taken = f"Its copies take another {format_bytes(extension.footprint_bytes)} of the pool"
     if extension.in_pool.is_thin:
@@ -64,6 +66,18 @@ def extension_text(extension: LunExtension) -> str:
     if not space.free_bytes:
         left = f"{format_bytes(space.reserve_left_bytes)} of its reserve of {format_bytes(space.reserve_bytes)}"
     return f"{text} {taken}, which leaves {left}."
+
+
+def _new_space_text(extension: LunExtension, after: Cluster) -> str:
+    if extension.volume is None or not is_use_known(after, extension.volume):
+        return f"{extension.name} will have {format_bytes(extension.new_bytes)} and stay online."
+    volume = after.volumes[extension.volume.id]
+    free = format_bytes(max(0, room_bytes(after, volume)))
+    days = days_until_full(after, volume)
+    if days is None:
+        return f"{extension.name} will have {free} free and stay online."
+    lasts = f"about {span_text(days)}" if days < _FORESEEABLE_DAYS else "for years"
+    return f"{extension.name} will have {free} free, which lasts {lasts} at its present growth."
 
 
 def room_text(before: Cluster, after: Cluster) -> str:

@@ -79,6 +79,13 @@ class LunExtension:
             footprint_bytes = self.in_pool.footprint_bytes + self.footprint_bytes
             yield self.cluster.pool.with_volume(replace(self.in_pool, footprint_bytes=footprint_bytes))
 
+    def cluster_afterward(self) -> Cluster:
+        """Return a copy of the cluster with the records that change."""
+        after = self.cluster.fork()
+        for record in self.records():
+            after.put(record)
+        return after
+
     def problems(self) -> tuple[Problem, ...]:
         """Return the first blocker, or else all warnings."""
         problems = tuple(self._problems())

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
 
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
@@ -13,6 +15,7 @@ from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.space.space_parts import SpacePartKind
+from hvgui.lab.importing.samples import load_sample
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.extend_volume import ExtendVolume
@@ -139,10 +142,45 @@ def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished)
     until_verdict(qtbot, dialog, "will have copied")
     job = dialog.job
     forecast_seconds = job.forecast.preview.duration_seconds
+    assert " more as three-way mirror" in dialog.answer.brief.sentence
+    planned = [slot.ref for card in dialog.picture.cards for slot in card.slots if slot.is_planned]
+    assert len(planned) == len(cluster_of(app).nodes)
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: job.bytes_left.last_value > 0)
+    until_verdict(qtbot, dialog, "min in case more drives follow")
+    assert [slot.ref for card in dialog.picture.cards for slot in card.slots if slot.is_new] == planned
     app.bridge.skip_to(round(2 * forecast_seconds) * 10**9)
     until_verdict(qtbot, dialog, "It took")
     times, left = job.bytes_left.line(job.now_seconds)
     assert times[-1] == job.ended_ns / 10**9 == pytest.approx(forecast_seconds, rel=0.2)
     assert left[0] > left[-1] == 0
+    assert np.interp(job.start_seconds + REBALANCE_AFTER_SECONDS, times, left) == pytest.approx(left[0], rel=0.01)
+    assert "add room for" in dialog.answer.brief.sentence
+
+
+def _extend_fullest_volume(qtbot, app):
+    volume = max(cluster_of(app).volumes.values(), key=lambda volume: volume.used_bytes / volume.size_bytes)
+    dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend", RequestDialog)
+    dialog.page["new size"].value = volume.size_bytes + TIB
+    qtbot.waitUntil(lambda: dialog.job.has_current_forecast)
+    dialog.redraw()
+    gained = [part.size_bytes for part in dialog.picture.picture.parts if part.kind is SpacePartKind.GAINED]
+    assert gained == [TIB]
+    return dialog, volume
+
+
+@pytest.mark.thorough
+def test_extension_says_how_long_it_lasts_if_the_growth_was_read(qtbot, furnished):
+    dialog, volume = _extend_fullest_volume(qtbot, furnished(load_sample("inherited-cluster").record))
+    assert "months at its present growth" in dialog.answer.brief.sentence
+    used = dialog.graph.chart.curve("Used")
+    assert used.measured[1][0] < used.measured[1][-1] == volume.used_bytes
+    assert used.forecast[1][-1] == pytest.approx(volume.size_bytes + TIB)
+
+
+@pytest.mark.thorough
+def test_extension_forecasts_no_growth_that_is_not_known(qtbot, furnished):
+    dialog, volume = _extend_fullest_volume(qtbot, furnished(sample("todays-business")))
+    assert "growth" not in dialog.answer.brief.sentence
+    used = dialog.graph.chart.curve("Used")
+    assert not len(used.forecast[0])
+    assert [sizes[-1] for _, sizes in used.edges] == [volume.size_bytes, volume.size_bytes + TIB]

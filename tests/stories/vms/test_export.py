@@ -51,10 +51,10 @@ def _open(qtbot: QtBot, app: Application, *vms: int) -> ExportDialog:
     return next(one for one in app.window.findChildren(ExportDialog) if one.isVisible())
 
 
-def _rows(page: ExportDialog) -> list[tuple[str, str]]:
+def _rows(page: ExportDialog) -> list[tuple[str, ...]]:
     page.redraw()
-    items = [page.list.topLevelItem(row) for row in range(page.list.topLevelItemCount())]
-    return [(item.text(0), item.text(3)) for item in items if item is not None]
+    (each_vm,) = (detail for detail in page.answer.brief.details if detail.link == "Each VM")
+    return [tuple(line.split(": ", 1)) for line in each_vm.lines]
 
 
 def _go(qtbot: QtBot, page: ExportDialog) -> None:
@@ -67,12 +67,15 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
     page = _open(qtbot, app, 0, 1, 2)
     page.form.folder.value = into
     assert dict(_rows(page))["VM01"].startswith("Can't export VM01 because it is running. Shut it down or save it")
-    assert dict(_rows(page))["VM00"] == dict(_rows(page))["VM02"] == "Ready"
+    assert dict(_rows(page))["VM00"] == dict(_rows(page))["VM02"] == "10 GB of files, about 40.1 MB on disk."
+    source, target = page.route.stations
+    assert (source.name, source.holds, target.share) == ("2 virtual machines", "20 GB of files", 0.0)
     assert "1 virtual machine can't be exported now" in page.brief().sentence
     assert "is available there" in label_text(page, "export about")
     _go(qtbot, page)
     assert page.brief().sentence == "2 virtual machines exported."
     assert dict(_rows(page))["VM02"] == f"Exported to {into / 'VM02'}."
+    assert page.route.stations[-1].share == 1.0
     assert {one.name for one in into.iterdir()} == {"VM00", "VM02"}
     model = app.window.panes.task_model  # type: ignore[union-attr]  # a lab is open
     qtbot.waitUntil(lambda: model.rowCount() == 2)
@@ -150,6 +153,7 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
         "VM00": f"Exported to {into / 'VM00'}.",
         "VM01": "Canceled. All exported files were deleted.",
     }
+    assert page.route.stations[-1].share == 0.5
     assert [one.name for one in into.iterdir()] == ["VM00"]
     press(qtbot, page, "cancel")
 

@@ -444,12 +444,56 @@ def test_story_has_every_kind_of_job(qtbot, furnished):
 @pytest.mark.thorough
 def test_checkpoint_of_a_vm_with_unread_writes_shows_examples_for_a_week(qtbot, furnished, record):
     user = JobUser(qtbot, furnished(record), JobCase("vm.snapshot"))
+    job = user.opens_form()
+    user.waits_for_forecast()
+
+    def sizes_after_a_week():
+        user.dialog.redraw()
+        assert "wasn't read" in user.dialog.graph.note.text()
+        (curve,) = user.dialog.graph.chart.curves
+        return [sizes[-1] for _, sizes in curve.edges]
+
+    quiet_bytes, busy_bytes = sizes_after_a_week()
+    assert 0 < quiet_bytes < busy_bytes
+    assert "can then grow to" in user.dialog.answer.brief.sentence
+    user.dialog.buttons.main.click()
+    assert user.waits_for_end(job) is JobPhase.DONE
+    assert sizes_after_a_week() == [quiet_bytes, busy_bytes]
+
+
+@pytest.mark.thorough
+def test_checkpoint_on_a_full_volume_is_answered_with_its_own_size(qtbot, furnished, record):
+    user = JobUser(qtbot, furnished(record), JobCase("vm.snapshot"))
+    cluster = user.app.bridge.cluster
+    volume = cluster.volumes[user.record.disks[0].volume]
+    size_bytes = (volume.size_bytes - volume.used_bytes) // GIB * GIB - 10 * GIB
+    user.does(AddDisks(user.vm, (NewDisk(DiskKind.FIXED, "big", size_bytes, volume=volume.id),)), 36_000)
+    user.opens_form()
+    user.waits_for_forecast()
+    assert user.rating is Rating.WARNING
+    assert user.dialog.answer.brief.sentence.startswith("The checkpoint of WEB can grow to")
+    assert any("full" in remark.text for remark in user.dialog.answer.brief.remarks)
+
+
+@pytest.mark.thorough
+def test_applying_a_checkpoint_shows_the_changes_that_are_lost_and_deleting_what_is_freed(qtbot, furnished):
+    user = JobUser(qtbot, furnished(sample("todays-business")), JobCase("vm.merge-snapshots", vm="SQL01"))
+    user.app.bridge.skip_to(NANOSECONDS)
+    qtbot.waitUntil(lambda: user.app.bridge.time_ns >= NANOSECONDS)
+    user.does(TakeSnapshot(user.vm), 300)
+    changed_bytes = sum(disk.file_bytes for disk in user.record.disks)
+    assert changed_bytes > GIB
+    user.opens_form()
+    user.waits_for_forecast()
+    user.dialog.redraw()
+    assert ", and free " in user.dialog.answer.brief.sentence
+    user.dialog.close()
+    user.case = replace_case(user.case, command="vm.revert")
     user.opens_form()
     user.dialog.redraw()
-    assert "wasn't read" in user.dialog.graph.note.text()
-    (curve,) = user.dialog.graph.chart.curves
-    (_, busy), (_, quiet) = curve.edges
-    assert busy[-1] < quiet[-1] < quiet[0]
+    assert user.dialog.picture.steps[-1].changes_bytes == changed_bytes
+    times, sizes = user.dialog.graph.chart.curves[0].measured
+    assert (list(times), list(sizes)) == ([1, 301], [0, changed_bytes])
 
 
 def _assert_first_graph_moves(user):

@@ -6,15 +6,20 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Self
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation
-from hvgui.cluster.results.brief import sentences_of
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.results.brief import Brief, sentences_of
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.past_use import past_use_of
+from hvgui.cluster.rules.volume_facts import is_use_known
+from hvgui.cluster.rules.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
+from hvgui.gui.features.storage.extend_outlook import outlook_view
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.phase import JobPhase
@@ -22,9 +27,9 @@ from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.views import GraphView, step_view, storage_views
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
-from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
+from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.space.space_parts import SpaceChange
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, push_button
 from hvgui.gui.widgets.forms.fields import quantity
@@ -43,8 +48,8 @@ def dialog_of_job(job: ExtendJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase."""
     form = ExtendForm(context, job.ref)
     yield form
-    bars = BarChart("sizes", tr("Size"), BarStyle(26, 14, width=300, has_track=True))
-    return RequestDialog(job, form, bars, partial(_draw_sizes, bars, job))
+    bar = SpaceBar(bar_lines=3.2)
+    return RequestDialog(job, form, bar, partial(_draw_space, bar, job))
 
 
 def _request(ref: Ref, size_bytes: int) -> ExtendVolume | ExtendLun:
@@ -67,9 +72,17 @@ class ExtendJob(RequestJob):
     def __init__(self, bridge: Bridge, ref: Ref) -> None:
         super().__init__(bridge)
         self.ref = ref
-        self.extension = _unchanged(self.cluster, ref)
-        """What the draft does, from the size before it was sent."""
         self._sentences: tuple[str, ...] = ()
+        self._plan(_unchanged(self.cluster, ref))
+
+    def _plan(self, extension: LunExtension) -> None:
+        """Keep what the draft does, because the cluster only has the old size until it's sent."""
+        self.extension = extension
+        self.place = StoragePlace(None, extension.lun.id)
+        if extension.volume is not None:
+            self.place = StoragePlace(extension.volume.id)
+        self.after = extension.cluster_afterward()
+        self._old_size = place_size(self.cluster, self.place)
 
     @classmethod
     def of_operation(cls, bridge: Bridge, operation: Operation) -> Self | None:
@@ -84,31 +97,43 @@ class ExtendJob(RequestJob):
 
     def set_draft(self, draft: Draft) -> None:
         if self.phase is JobPhase.DRAFTING and exists(self.cluster, self.ref):
-            self.extension = _unchanged(self.cluster, self.ref)
+            extension = _unchanged(self.cluster, self.ref)
             for request in draft.requests:
-                if isinstance(request, ExtendVolume | ExtendLun):
-                    self.extension = request.extension(self.cluster)
-                    self._sentences = sentences_of(extension_text(self.extension))
+                if isinstance(request, ExtendVolume | ExtendLun) and not draft.obstacle:
+                    extension = request.extension(self.cluster)
+                    self._sentences = sentences_of(extension_text(extension))
+            self._plan(extension)
         super().set_draft(draft)
 
     def views(self) -> list[GraphView]:
         extension = self.extension
-        size = step_view(self, tr("Size"), extension.old_bytes, _size_afterward(extension))
-        if extension.volume is None:
-            return [size]
-        space_and_latency = storage_views(self, StoragePlace(extension.volume.id))
-        return [view for view in space_and_latency if view.name != "latency"] or [size]
+        new_size = place_size(self.after, self.place)
+        if extension.volume is None or self._old_size is None or new_size is None:
+            return [step_view(self, tr("Size"), extension.old_bytes, extension.new_bytes)]
+        free_space = [view for view in storage_views(self, self.place) if view.name != "latency"]
+        past = past_use_of(self.cluster, extension.volume)
+        if past.trend is None and not extension.more_bytes:
+            return free_space
+        return [outlook_view(self, self._old_size, new_size, past), *free_space]
+
+    @property
+    def promise_rating(self) -> Rating:
+        if any(problem.code == "san-space-unknown" for problem in self.draft.problems):
+            return Rating.WARNING
+        return Rating.GOOD
 
     def promise(self, time: str) -> str:
         del time
         return self._sentences[0]
 
+    def result(self) -> Brief:
+        size = place_size(self.cluster, self.place)
+        if self.extension.volume is None or size is None:
+            return super().result()
+        return replace(super().result(), outcome=tr("It has {size} free.", size=format_bytes(size.room_bytes)))
+
     def notes(self) -> Iterator[str]:
         yield from self._sentences[1:]
-
-    def space(self) -> tuple[StoragePlace | None, SpaceChange]:
-        volume = self.extension.volume
-        return None if volume is None else StoragePlace(volume.id), NO_CHANGE
 
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         extension = self.extension
@@ -122,27 +147,14 @@ class ExtendJob(RequestJob):
             yield tr("Extend the partition"), tr("Its VMs keep running")
 
 
-def _size_afterward(extension: LunExtension) -> int:
-    """A job that was made from its row in Tasks only knows the present size."""
-    return max(extension.old_bytes, extension.new_bytes)
-
-
-def _draw_sizes(bars: BarChart, job: ExtendJob) -> None:
-    extension = job.extension
-    used_bytes = 0 if extension.volume is None else extension.volume.used_bytes
-    sizes = {tr("Now"): extension.old_bytes, tr("Afterward"): extension.new_bytes}
+def _draw_space(bar: SpaceBar, job: ExtendJob) -> None:
+    gained_bytes = job.extension.more_bytes
     if job.phase is JobPhase.DONE:
-        sizes = {tr("Before"): extension.old_bytes, tr("Now"): extension.new_bytes}
-    if extension.new_bytes <= extension.old_bytes:
-        sizes = {tr("Now"): extension.old_bytes}
-    rows = []
-    for label, size_bytes in sizes.items():
-        if used_bytes:
-            text = tr("{amount} used", amount=part_of(used_bytes, size_bytes))
-            rows.append(ChartBar(label, used_bytes, text, size_bytes, "accent"))
-        else:
-            rows.append(ChartBar(label, size_bytes, format_bytes(size_bytes), _size_afterward(extension), "accent"))
-    bars.show_bars(rows)
+        bar.show_place(job.cluster, job.place, SpaceChange(done_share=1.0, gained_bytes=gained_bytes))
+    elif job.phase.is_over:
+        bar.show_place(job.cluster, job.place)
+    else:
+        bar.show_place(job.after, job.place, SpaceChange(gained_bytes=gained_bytes))
 
 
 class ExtendForm(JobForm):
@@ -199,7 +211,7 @@ def _proposed_bytes(now: LunExtension) -> int:
 def _about(now: LunExtension) -> str:
     size = format_bytes(now.old_bytes)
     sentences = [tr("{name} has {size}.", name=now.name, size=size)]
-    if now.volume is not None:
+    if now.volume is not None and is_use_known(now.cluster, now.volume):
         used = format_bytes(now.volume.used_bytes)
         sentences = [tr("{name} has {size}, of which {used} are used.", name=now.name, size=size, used=used)]
     if largest_bytes := _largest_bytes(now):

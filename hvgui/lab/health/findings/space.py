@@ -8,8 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Sequence
-from contextlib import suppress
-from datetime import date, datetime
+from datetime import date, timedelta
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -22,12 +21,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource
 from hvgui.cluster.results.use_trend import UseRise
+from hvgui.cluster.rules.checkpoint_age import checkpoint_age
 from hvgui.cluster.rules.past_use import past_use_of, volume_trend
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS
-from hvgui.cluster.values.calendar import DAY_NS, span_text
+from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import GIB, format_bytes
@@ -292,20 +292,12 @@ def _moves_away(
 
 
 def _age_days(evidence: HealthEvidence, checkpoint: Snapshot) -> float | None:
-    calendar = evidence.cluster.calendar
-    now = calendar.moment(calendar.present_ns(evidence.time_ns))
-    if checkpoint.created and now is not None:
-        with suppress(ValueError, OverflowError):
-            created = datetime.fromisoformat(checkpoint.created)
-            collected = evidence.cluster.collected
-            # The collector writes dates in UTC, and the lab's clock shows the cluster's own time.
-            if created.tzinfo and collected and (zone := datetime.fromisoformat(collected).tzinfo):
-                created = created.astimezone(zone)
-            return (now - created.replace(tzinfo=None)).days
-    # Those that the lab began with were taken at an unknown time before.
-    if checkpoint.taken_ns:
-        return (evidence.time_ns - checkpoint.taken_ns) / DAY_NS
-    return None
+    age = checkpoint_age(evidence.cluster, checkpoint, evidence.time_ns)
+    if age is None:
+        return None
+    if checkpoint.created:
+        return age.days
+    return age / timedelta(days=1)
 
 
 def _is_of_backup(checkpoint: Snapshot) -> bool:

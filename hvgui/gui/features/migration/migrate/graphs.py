@@ -22,7 +22,7 @@ from hvgui.gui.features.migration.migrate import curves
 from hvgui.gui.features.migration.migrate.course import CourseBuilder, MigrationCourse
 from hvgui.gui.features.migration.migrate.figures import whole_seconds
 from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
-from hvgui.gui.features.migration.migrate.route_picture import RoutePicture, route_of
+from hvgui.gui.features.migration.migrate.route import route_of
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
@@ -33,6 +33,7 @@ from hvgui.gui.graphs.migration_drawing import (
 from hvgui.gui.graphs.migration_scene import MigrationScene, steps_in_words
 from hvgui.gui.graphs.pass_chart import PLOT_HEIGHT, PassBar, PassChart, bars_of, with_forecast
 from hvgui.gui.graphs.plot import Line, ShadedBand
+from hvgui.gui.graphs.route_picture import RoutePicture
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, push_button
@@ -83,7 +84,7 @@ class MigrationGraphs(QWidget):
         self.steps: tuple[ListedStep, ...] = ()
         """Those of the scene that was drawn last."""
         self.passes = PassChart(self)
-        self.route = RoutePicture(self)
+        self.route = RoutePicture(tr("Migration path"), self)
         has_readings = bridge.following is not None
         self.memory = LiveChart(tr("Memory left"), Quantity.BYTES, self, min_plot_height=0, has_readings=has_readings)
         self.network = LiveChart(tr("Network"), Quantity.RATE, self, min_plot_height=0, has_readings=has_readings)

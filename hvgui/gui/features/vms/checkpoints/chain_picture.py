@@ -2,21 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 
 from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QPainter, QPen, QRegion
 
 from hvgui.cluster.records.snapshots import by_id, descendants, taken_text
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.gui.cards.card_style import CENTER, box, write
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import LEFT, box, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
+from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import counted, tr
 
 _MAX_STEPS = 3
 """Checkpoints in the picture. Earlier ones are counted."""
-_WIDEST, _GAP = 190, 24
+_WIDEST, _GAP = 290, 28
+_ICON = 20
 
 
 @dataclass(frozen=True)
@@ -27,6 +31,25 @@ class ChainStep:
     note: str
     tone: str = ""
     """`accent` for what will be, `bad` for what will be lost."""
+    changes_bytes: int = 0
+    """What was written between the box before it and this one."""
+    icon: str = "history"
+
+
+def changed_bytes(disks: Iterable[VirtualDisk]) -> int:
+    """Return what was written to these files since the checkpoint that they build on."""
+    return sum(disk.file_bytes for disk in disks if disk.kind is DiskKind.DIFFERENCING)
+
+
+def unsaved_bytes(vm: VirtualMachine) -> int:
+    """Return what a VM has written since its current checkpoint."""
+    if not vm.current_snapshot:
+        return 0  # Its disks may still build on a template.
+    return changed_bytes(vm.disks)
+
+
+def _current_state(vm: VirtualMachine, note: str, tone: str = "") -> ChainStep:
+    return ChainStep(tr("Current state"), note, tone, unsaved_bytes(vm), "device-desktop")
 
 
 def steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
@@ -34,33 +57,38 @@ def steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
     tree = by_id(vm.snapshots)
     steps = list[ChainStep]()
     while last in tree:
-        if not tree[last].is_deleted:
-            steps.insert(0, ChainStep(tree[last].name, taken_text(tree[last])))
-        last = tree[last].parent
+        checkpoint = tree[last]
+        step = ChainStep(checkpoint.name, taken_text(checkpoint))
+        if checkpoint.parent:
+            step = replace(step, changes_bytes=changed_bytes(checkpoint.disks))
+        if not checkpoint.is_deleted:
+            steps.insert(0, step)
+        last = checkpoint.parent
     if len(steps) > _MAX_STEPS:
         earlier = len(steps) - _MAX_STEPS + 1
         steps[:earlier] = [ChainStep(counted(earlier, "{count} snapshot", "{count} snapshots"), tr("Earlier"))]
-    return steps or [ChainStep(vm.name, tr("Original disks"))]
+    return steps or [ChainStep(vm.name, tr("Original disks"), icon="device-sd-card")]
 
 
 def present_chain(vm: VirtualMachine) -> list[ChainStep]:
     """Return the picture of a VM as it is."""
-    return [*steps_to(vm, vm.current_snapshot), ChainStep(tr("Now"), tr("Current state"), "accent")]
+    return [*steps_to(vm, vm.current_snapshot), _current_state(vm, tr("Continues from here"), "accent")]
 
 
 def chain_of_taking(vm: VirtualMachine, name: str) -> list[ChainStep]:
     """Return the picture of a new checkpoint."""
-    new = ChainStep(name or tr("New snapshot"), tr("Keeps the current state"), "accent")
-    return [*steps_to(vm, vm.current_snapshot), new, ChainStep(tr("Now"), tr("Later changes"))]
+    new = ChainStep(name or tr("New snapshot"), tr("Keeps the current state"), "accent", unsaved_bytes(vm))
+    later = ChainStep(tr("Later changes"), tr("Go into new files"), icon="device-desktop")
+    return [*steps_to(vm, vm.current_snapshot), new, later]
 
 
 def chain_of_applying(vm: VirtualMachine, snapshot: int, *, takes_first: bool) -> list[ChainStep]:
     """Return the picture of a return to a checkpoint."""
     *before, target = steps_to(vm, snapshot)
-    current = ChainStep(tr("Current state"), tr("Will be lost"), "bad")
+    current = _current_state(vm, tr("Will be lost"), "bad")
     if takes_first:
-        current = ChainStep(tr("Current state"), tr("Kept in a new snapshot"))
-    return [*before, ChainStep(target.title, tr("Continues from here"), "accent"), current]
+        current = _current_state(vm, tr("Kept in a new snapshot"))
+    return [*before, replace(target, note=tr("Continues from here"), tone="accent"), current]
 
 
 def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> list[ChainStep]:
@@ -74,7 +102,7 @@ def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> li
             steps.append(ChainStep(title, tr("Will be deleted"), "bad"))
         else:
             steps.append(ChainStep(title, tr("Not changed")))
-    return [*steps, ChainStep(tr("Current state"), tr("Not changed"))]
+    return [*steps, _current_state(vm, tr("Not changed"))]
 
 
 class ChainPicture(PaintedChart):
@@ -83,7 +111,7 @@ class ChainPicture(PaintedChart):
     def __init__(self) -> None:
         super().__init__("chain picture", tr("Snapshots"))
         self.steps: Sequence[ChainStep] = ()
-        self.setFixedHeight(2 * self.fontMetrics().height() + 36)
+        self.setFixedHeight(3 * self.fontMetrics().height() + 30)
 
     def show_steps(self, steps: Sequence[ChainStep]) -> None:
         """Show other boxes."""
@@ -93,7 +121,7 @@ class ChainPicture(PaintedChart):
 
     def _box_of(self, place: int) -> QRectF:
         pitch = min(_WIDEST + _GAP, (self.width() + _GAP) / len(self.steps))
-        return QRectF(round(place * pitch), 4, round(pitch - _GAP), self.height() - 8)
+        return QRectF(int(place * pitch), 4, int(pitch - _GAP), self.height() - 8)
 
     def spots(self) -> list[PictureSpot]:
         return [
@@ -106,11 +134,23 @@ class ChainPicture(PaintedChart):
             rect = self._box_of(place)
             ground = {"bad": inks.band("bad"), "accent": inks.shades[0]}.get(step.tone, inks.card)
             box(painter, rect, 6, ground, inks.tone(step.tone) if step.tone else inks.border)
-            upper = QRectF(rect.left() + 6, rect.center().y() - inks.line, rect.width() - 12, inks.line)
-            write(painter, upper, step.title, inks.bold, inks.text, CENTER)
-            write(painter, upper.translated(0, inks.line), step.note, inks.small, inks.tone(step.tone), CENTER)
+            self._paint_texts(painter, step, rect.adjusted(10, 0, -6, 0))
             if place:
                 tip = QPointF(rect.left() - 5, rect.center().y())
                 painter.setPen(QPen(inks.muted, 1.4, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap))
                 for tail in (QPointF(_GAP - 10, 0), QPointF(4, 4), QPointF(4, -4)):
                     painter.drawLine(tip - tail, tip)
+
+    def _paint_texts(self, painter: QPainter, step: ChainStep, area: QRectF) -> None:
+        inks = self.inks
+        if len(self.steps) <= _MAX_STEPS:  # Otherwise the names need the room.
+            corner = QPointF(area.left(), area.center().y() - _ICON / 2)
+            painter.drawPixmap(corner, pixmap(step.icon, step.tone or "muted", _ICON))
+            area = area.adjusted(_ICON + 8, 0, 0, 0)
+        lines = [(step.title, inks.bold, inks.text), (step.note, inks.small, inks.tone(step.tone))]
+        if step.changes_bytes:
+            lines.append((tr("{size} of changes", size=format_bytes(step.changes_bytes)), inks.small, inks.text))
+        row = QRectF(area.left(), area.center().y() - len(lines) * inks.line / 2, area.width(), inks.line)
+        for text, font, color in lines:
+            write(painter, row, text, font, color, LEFT)
+            row.translate(0, inks.line)

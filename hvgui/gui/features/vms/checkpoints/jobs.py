@@ -13,8 +13,10 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Remark, sentences_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.checkpoint_age import checkpoint_age
 from hvgui.cluster.rules.sources import origin_of
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.unread_sizes import has_assumed_disk
+from hvgui.cluster.rules.volume_space import StoragePlace, place_size, rating_of_share
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.checkpoints.chain_picture import (
@@ -23,18 +25,21 @@ from hvgui.gui.features.vms.checkpoints.chain_picture import (
     chain_of_deleting,
     chain_of_taking,
     present_chain,
+    unsaved_bytes,
 )
-from hvgui.gui.features.vms.checkpoints.week_ahead import week_views
+from hvgui.gui.features.vms.checkpoints.growth_views import lost_changes_view, week_views
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.noted_line import NotedLine
+from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.views import GraphView, metric_view, plain_curve, storage_views, work_views
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.step_list import ListedStep
 from hvgui.lab.forecasts.preview import CheckpointBytes, PreviewQuestion
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import SnapshotForecast
@@ -89,6 +94,15 @@ class CheckpointJob(RequestJob):
         origin = origin_of(self.cluster, Input.DISK_LOAD, self.vm)
         return origin is not None and origin.source is Source.ASSUMED
 
+    def _week_views(self, title: str) -> list[GraphView]:
+        """Without a write rate, the lab's checkpoints don't grow. Examples stand in for their forecast."""
+        place = self._place
+        if place is None or not self._has_unread_writes:
+            return []
+        vms = [self.cluster.vms[vm] for vm in self._space.vms if vm in self.cluster.vms]
+        note = tr("How much {vm} writes wasn't read. The band shows examples, as shares of its data.", vm=self.vm.name)
+        return week_views(self, vms, place, title, note)
+
     def _space_views(self) -> list[GraphView]:
         title = tr("Size of snapshots")
         note = ""
@@ -97,14 +111,18 @@ class CheckpointJob(RequestJob):
         elif len(self.vms) > _MAX_GRAPHED_VMS:
             note = tr("Only the first {count} VMs are counted.", count=_MAX_GRAPHED_VMS)
         size = GraphView("checkpoints", title, Quantity.BYTES, self._space_curves, (self._space,), note=note)
-        storage = [dataclasses.replace(view, note=view.note or note) for view in storage_views(self, self.space()[0])]
+        storage = [dataclasses.replace(view, note=view.note or note) for view in storage_views(self, self._place)]
         if note and not any(checkpoint.memory_bytes for checkpoint in self.vm.snapshots):
             # Without a write rate, its size stays flat. The space bar still shows how far the files can grow.
             return [*storage[:1], size, *storage[1:]]
         return [size, *storage]
 
+    @property
+    def _place(self) -> StoragePlace | None:
+        return next(map(StoragePlace.of, self.vm.disks), None)
+
     def space(self) -> tuple[StoragePlace | None, SpaceChange]:
-        return next(map(StoragePlace.of, self.vm.disks), None), NO_CHANGE
+        return self._place, NO_CHANGE
 
     def _space_curves(self) -> list[Curve]:
         measured = self._space_readings.line(self.now_seconds)
@@ -112,6 +130,17 @@ class CheckpointJob(RequestJob):
         return [plain_curve(measured, self.forecast.line(self._space))]
 
     # The answer
+
+    def _scarce_space_text(self, needed_bytes: int = 0) -> str:
+        """Return a sentence on the free space, if the volume is nearly full or has less than is needed."""
+        place = self._place
+        if place is None or (size := place_size(self.cluster, place)) is None:
+            return ""
+        if needed_bytes <= size.room_bytes and not rating_of_share(size.used_share).is_trouble:
+            return ""
+        return tr(
+            "{place} only has {size} free.", place=place.name_in(self.cluster), size=format_bytes(size.room_bytes)
+        )
 
     @property
     def _files_forecast(self) -> SnapshotForecast:
@@ -158,9 +187,7 @@ class TakeCheckpointJob(CheckpointJob):
 
     def views(self) -> list[GraphView]:
         views = work_views(self, tr("Left to save"), memory_to_keep(self.vm, self.cluster))
-        place = self.space()[0]
-        if self._has_unread_writes and place is not None and len(self.vms) == 1:
-            views += week_views(self, self.vm, place)
+        views += self._week_views(tr("The next week"))
         return [*views, *self._space_views()][:3]
 
     def question(self) -> PreviewQuestion | None:
@@ -189,7 +216,45 @@ class TakeCheckpointJob(CheckpointJob):
         if memory_to_keep(self.vm, self.cluster):
             yield tr("Save the memory"), tr("The VM keeps running")
 
+    @property
+    def _max_bytes(self) -> int:
+        """How large the checkpoint of a single VM can become in its first place. 0: that isn't known."""
+        vm = self.vm
+        place = self._place
+        if len(self.vms) > 1 or place is None or has_assumed_disk(self.cluster, vm):
+            return 0
+        return memory_to_keep(vm, self.cluster) + sum(disk.size_bytes for disk in vm.disks if place.holds(disk))
+
+    @property
+    def _is_short_of_space(self) -> bool:
+        """Whether the checkpoint can outgrow its volume, or that is nearly full already."""
+        return bool(self._max_bytes and self._scarce_space_text(self._max_bytes))
+
+    @property
+    def promise_rating(self) -> Rating:
+        return Rating.WARNING if self._is_short_of_space else Rating.GOOD
+
     def promise(self, time: str) -> str:
+        if not self._max_bytes:
+            return self._when_ready(time)
+        size = format_bytes(self._max_bytes)
+        forecast = self._files_forecast
+        if self._is_short_of_space and forecast.place:
+            template = "The snapshot of {vm} can grow to {size}, and {place} will only have {free} free."
+            if time:
+                template = "The snapshot of {vm} takes {time} and can grow to {size}, with only {free} free on {place}."
+            free = format_bytes(forecast.free_bytes)
+            return tr(template, vm=self.vm.name, size=size, place=forecast.place, free=free, time=time)
+        template = "The snapshot of {vm} will be taken immediately, and can then grow to {size}."
+        if time:
+            template = "The snapshot of {vm} will be ready in {time}, and can then grow to {size}."
+        return tr(template, vm=self.vm.name, size=size, time=time)
+
+    def result(self) -> Brief:
+        growth = counted(len(self.parts), "It grows until you delete it.", "They grow until you delete them.")
+        return replace(super().result(), outcome=f"{growth} {self._scarce_space_text(self._max_bytes)}".strip())
+
+    def _when_ready(self, time: str) -> str:
         count = len(self.draft.requests)
         if not time:
             templates = (
@@ -211,7 +276,7 @@ class TakeCheckpointJob(CheckpointJob):
             yield tr("This is a production checkpoint without memory. If you apply it, {vm} will be off.", vm=vm.name)
         elif vm.state.holds_memory:
             yield tr("Its memory ({size}) is saved while it keeps running.", size=format_bytes(vm.assigned_bytes))
-        if self._files_forecast.place:
+        if self._files_forecast.place and not self._is_short_of_space:
             free = format_bytes(self._files_forecast.free_bytes)
             yield tr("{place} will have {size} of free space.", place=self._files_forecast.place, size=free)
 
@@ -225,6 +290,22 @@ class ApplyCheckpointJob(CheckpointJob):
     again_text = "&Apply another"
     is_revert = False
     """Whether it was opened as Revert, which returns to the VM's current checkpoint."""
+    _taken_seconds = 0.0
+    _lost_bytes = 0
+    """What the draft discards, and since when that was written. 0: nothing, or it isn't known."""
+
+    def set_draft(self, draft: Draft) -> None:
+        if self.phase is JobPhase.DRAFTING:
+            self._note_loss()
+        super().set_draft(draft)
+
+    def _note_loss(self) -> None:
+        self._lost_bytes = 0
+        last = by_id(self.vm.snapshots).get(self.vm.current_snapshot)
+        age = last and checkpoint_age(self.cluster, last, self.bridge.time_ns)
+        if age and age.total_seconds() > 0:
+            self._taken_seconds = self.now_seconds - age.total_seconds()
+            self._lost_bytes = unsaved_bytes(self.vm)
 
     @property
     def verb(self) -> str:
@@ -256,11 +337,13 @@ class ApplyCheckpointJob(CheckpointJob):
 
     def views(self) -> list[GraphView]:
         views = work_views(self, tr("Left to save"), self._takes_first * memory_to_keep(self.vm, self.cluster))
+        if self._lost_bytes and not self._takes_first and self.draft.wanted:
+            views.append(lost_changes_view(self, self._taken_seconds, self._lost_bytes))
         # A VM that has stopped for this job keeps the graph in which that shows.
         if self.vm.state.holds_memory or self.phase is not JobPhase.DRAFTING:
             title = tr("Memory of {vm}", vm=self.vm.name)
             views.append(metric_view(self, title, Quantity.BYTES, ("vm_memory_bytes", self.vm.id)))
-        return [*views, *self._space_views()][:3]
+        return [*views, *self._space_views()][:4]
 
     def promise(self, time: str) -> str:
         (request,) = self.draft.requests
@@ -311,30 +394,78 @@ class DeleteCheckpointJob(CheckpointJob):
             return phase_of_task(self._merge)
         return phase
 
+    def ends_ns(self) -> list[int]:
+        return [*super().ends_ns(), *(merge.ended_ns or 0 for merge in self.later_tasks())]
+
     def later_tasks(self) -> list[Task]:
         if self._merge is None:
             return []
         return [self._merge]
 
     def views(self) -> list[GraphView]:
-        return [*work_views(self, tr("Left to merge"), 0), *self._space_views()]
+        views = work_views(self, tr("Left to merge"), 0)
+        # With another checkpoint, the VM's files keep growing.
+        left_count = len(self.vm.snapshots) - (self.phase is JobPhase.DRAFTING)
+        if not views and left_count <= 0:
+            views = self._week_views(tr("Without deleting"))
+        return [*views, *self._space_views()]
+
+    def step_of(self, part: JobPart) -> ListedStep:
+        step = super().step_of(part)
+        whole_bytes = self.bytes_left.line(self.now_seconds)[1].max(initial=0.0)
+        if not self.phase.is_active or not whole_bytes:
+            return step
+        return dataclasses.replace(step, done_share=1.0 - self.bytes_left.last_value / whole_bytes)
 
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         yield tr("Merge the differencing disks"), tr("Into the disks that they build on")
         yield tr("Delete their files"), tr("Only then is their space free")
 
+    @property
+    def _checkpoint_name(self) -> str:
+        """Empty if the draft only resumes a merge."""
+        checkpoint = by_id(self.vm.snapshots).get(getattr(self.draft.requests[0], "snapshot", 0))
+        return "" if checkpoint is None else checkpoint.name
+
+    @property
+    def _freed_bytes(self) -> int:
+        """What is free once the job has ended. A merge that has to wait is described in the gray line."""
+        forecast = self._files_forecast
+        if forecast.merge_waits or not self._checkpoint_name:
+            return 0
+        return forecast.freed_bytes + forecast.merge_freed_bytes
+
     def notes(self) -> Iterator[str]:
+        if self._freed_bytes:
+            yield self._what_is_lost()
+            if merge_bytes := self._files_forecast.merge_bytes:
+                yield tr("Merging will copy {size}.", size=format_bytes(merge_bytes))
+            return
         if self.forecast.is_current and not work_views(self, "", 0) and not self._files_forecast.merge_bytes:
             yield tr("In this lab, its files have no data to merge now.")
         yield from super().notes()
 
+    @property
+    def promise_rating(self) -> Rating:
+        """A merge needs space before it frees any."""
+        return Rating.WARNING if self._scarce_space_text() else Rating.GOOD
+
     def promise(self, time: str) -> str:
-        (request,) = self.draft.requests
-        checkpoint = by_id(self.vm.snapshots).get(getattr(request, "snapshot", 0))
-        if checkpoint is None:
+        return f"{self._outcome_text(time)} {self._scarce_space_text()}".strip()
+
+    def _outcome_text(self, time: str) -> str:
+        if not self._checkpoint_name:
             return tr("Merging the files of {vm} will take {time}.", vm=self.vm.name, time=time or tr("no time"))
+        if not self._freed_bytes:
+            return self._what_is_lost()
+        template = "Deleting '{name}' will free {size} immediately."
+        if time:
+            template = "Deleting '{name}' will take {time}, and free {size}."
+        return tr(template, name=self._checkpoint_name, size=format_bytes(self._freed_bytes), time=time)
+
+    def _what_is_lost(self) -> str:
         template = "{vm} keeps its current state, but can't return to '{name}' anymore."
-        return tr(template, vm=self.vm.name, name=checkpoint.name)
+        return tr(template, vm=self.vm.name, name=self._checkpoint_name)
 
     def activity(self) -> str:
         if not self.running_tasks():

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
 
 from hvgui.cluster.records.tasks import Operation, Task
-from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.brief import Brief, Detail, extended
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.time_ranges import copy_time_text
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.exchange.export.plan import ExportPlan
 from hvgui.gui.features.vms.import_export.export_form import FOLDER_SETTING, ExportDraft
-from hvgui.gui.features.vms.import_export.export_work import ExportResults, work_of
+from hvgui.gui.features.vms.import_export.export_work import ExportResults, PlannedExport, work_of
 from hvgui.gui.features.vms.import_export.recent_sources import remember_export
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
@@ -42,6 +46,9 @@ _SLOW_RATE = 10 * MIB
 """Our own assumptions, in bytes per second: an SSD, a hard disk, and a USB stick."""
 _MARGIN_SHARE = 0.06
 _MIN_SECONDS = 0.5
+_MAX_LISTED = 200
+_SMALL_BYTES = 16 * MIB
+"""Less would be flat on an axis of bytes, and takes no time on any drive."""
 
 
 class ExportJob(RequestJob):
@@ -84,6 +91,15 @@ class ExportJob(RequestJob):
         if len(folders) > 1:
             return folders[0].parent
         return next(iter(folders), None)
+
+    @property
+    def done_share(self) -> float:
+        """How much is in the folder, 0..1."""
+        if self.phase is JobPhase.DRAFTING:
+            return 0.0
+        if self.phase.is_over:
+            return len(self.results.folders) / len(self.parts)
+        return self._done_share
 
     # Writing
 
@@ -181,17 +197,68 @@ class ExportJob(RequestJob):
 
     def answer(self) -> Brief:
         if self.phase.is_active:
-            left = ""
-            if self._seconds_left is not None:
-                left = tr("About {time} left.", time=format_time_left(self._seconds_left))
-            return Brief(tr("Exporting..."), Rating.IN_PROGRESS, outcome=left)
+            return self._progress_answer()
+        details = (self._each_vm(),) if len(self.plan.exports) > 1 else ()
         if self.phase is JobPhase.CANCELED:
-            return Brief(tr("Canceled. The unfinished export was deleted."), Rating.WARNING)
+            return Brief(tr("Canceled. The unfinished export was deleted."), Rating.WARNING, details=details)
+        if self.phase is JobPhase.DONE:
+            took = tr("It took {time}.", time=format_time_left(self._spent_seconds))
+            return Brief(self._summary, Rating.GOOD, details=details, outcome=took)
         if self.phase.is_over:
-            return Brief(self._summary, Rating.GOOD if self.phase is JobPhase.DONE else Rating.BAD)
+            return Brief(self._summary, Rating.BAD, details=details)
         if not self.draft.requests:
-            return super().answer()
-        return self.promising("", (*problem_remarks(self.draft), *self.draft.remarks), ())
+            return extended(super().answer(), details=details)
+        return self.promising("", (*problem_remarks(self.draft), *self.draft.remarks), details)
+
+    def _progress_answer(self) -> Brief:
+        left = ""
+        if self._seconds_left is not None:
+            left = tr("About {time} left.", time=format_time_left(self._seconds_left))
+        writing = next((part for part in self.parts if part.phase.is_active), self.parts[-1])
+        return Brief(tr("{vm} is being exported.", vm=writing.vm_name), Rating.IN_PROGRESS, outcome=left)
+
+    def _each_vm(self) -> Detail:
+        """Of very many, those with trouble are listed."""
+        troubled_first = sorted(self.plan.exports, key=self._has_trouble, reverse=True)
+        lines = (f"{export.name}: {self._state_text(export)}" for export in troubled_first[:_MAX_LISTED])
+        return Detail(tr("Each VM"), tuple(lines))
+
+    def _has_trouble(self, export: PlannedExport) -> bool:
+        return export.plan is None or (self.phase.is_over and export.vm in self.results.failed)
+
+    def _state_text(self, export: PlannedExport) -> str:
+        if export.plan is None:
+            return export.reason
+        if self.phase.is_over:
+            return self.results.sentences.get(export.vm, tr("Not exported."))
+        needed = format_bytes(export.plan.needed_bytes(has_holes=self.plan.has_holes))
+        return tr("{content}, about {size} on disk.", content=self.content_text([export.plan]), size=needed)
+
+    def _has_unread_sizes(self, plans: Sequence[ExportPlan]) -> bool:
+        return any(plan.disks and has_unread_file_size(self.cluster, plan.vm) for plan in plans)
+
+    def content_text(self, plans: Sequence[ExportPlan]) -> str:
+        """Return how large the files of some exports are in the cluster, as far as that was read."""
+        if not any(plan.disks for plan in plans):
+            return tr("Only the configuration")
+        size_bytes = sum(plan.shown_bytes for plan in plans)
+        if not self._has_unread_sizes(plans):
+            return tr("{size} of files", size=format_bytes(size_bytes))
+        if size_bytes:
+            return tr("At least {size} of files", size=format_bytes(size_bytes))
+        return tr("Size not read")
+
+    def notes(self) -> Iterator[str]:
+        """The form warns of sizes that weren't read."""
+        plans = self.plan.plans
+        size_bytes = sum(plan.shown_bytes for plan in plans)
+        if not size_bytes or not is_imported(self.cluster) or self._has_unread_sizes(plans):
+            return
+        size = format_bytes(size_bytes)
+        if len(plans) == 1 and (duration := copy_time_text(self.cluster, plans[0].vm)):
+            yield tr("On the real cluster, it copies {size}, which takes {time}.", size=size, time=duration)
+        else:
+            yield tr("On the real cluster, it copies {size}.", size=size)
 
     def promise(self, time: str) -> str:
         del time
@@ -224,13 +291,26 @@ class ExportJob(RequestJob):
         note = ""
         if self.phase is JobPhase.DRAFTING:
             note = tr("The speed of the drive is assumed. It's measured once the export has begun.")
-        return [GraphView("work", tr("Left to write"), Quantity.BYTES, self._curves, span=self._span, note=note)]
+        quantity = Quantity.SHARE if self._is_small else Quantity.BYTES
+        return [GraphView("work", tr("Left to write"), quantity, self._curves, span=self._span, note=note)]
+
+    @property
+    def _is_small(self) -> bool:
+        return self.plan.needed_bytes < _SMALL_BYTES
+
+    def _in_units_of_graph(self, line: Line) -> Line:
+        times, sizes_bytes = line
+        if self._is_small:
+            return times, sizes_bytes / max(1, self.plan.needed_bytes)
+        return line
 
     def _assumed_line(self, bytes_per_second: float) -> Line:
         size_bytes = float(self.plan.needed_bytes)
         return np.array([0.0, size_bytes / bytes_per_second + _MIN_SECONDS]), np.array([size_bytes, 0.0])
 
     def _curves(self) -> list[Curve]:
+        if self.phase is JobPhase.DRAFTING and self._is_small:
+            return [plain_curve(EMPTY_LINE, self._in_units_of_graph(self._assumed_line(_USUAL_RATE)))]
         if self.phase is JobPhase.DRAFTING:
             edges = (self._assumed_line(_FAST_RATE), self._assumed_line(_SLOW_RATE))
             curve = plain_curve(EMPTY_LINE, self._assumed_line(_USUAL_RATE))
@@ -239,7 +319,8 @@ class ExportJob(RequestJob):
         if self._seconds_left is not None:
             times = np.array([self._spent_seconds, self._spent_seconds + self._seconds_left])
             forecast = times, np.array([self._left.last_value, 0.0])
-        return [plain_curve(self._left.line(self._spent_seconds), forecast, name="Left")]
+        measured = self._in_units_of_graph(self._left.line(self._spent_seconds))
+        return [plain_curve(measured, self._in_units_of_graph(forecast), name="Left")]
 
     def _span(self) -> Span:
         seconds = max(_MIN_SECONDS, self._spent_seconds + (self._seconds_left or 0.0))

@@ -101,7 +101,7 @@ def _summary(vms: list[VmId], results: ExportResults) -> str:
     failed = len(results.failed.intersection(vms))
     done = counted(count - failed, "{count} virtual machine exported", "{count} virtual machines exported")
     if failed:
-        not_done = counted(failed, "{count} export failed (see the list)", "{count} exports failed (see the list)")
+        not_done = counted(failed, "{count} export failed (see Each VM)", "{count} exports failed (see Each VM)")
         raise VhdError(f"{done}, {not_done}")
     return f"{done}."
 

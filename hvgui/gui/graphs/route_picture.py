@@ -1,4 +1,4 @@
-"""The way of a quick migration or a move: from a node through the storage to the other node."""
+"""The picture of a way that a VM or its files take: cards joined by arrows."""
 
 from __future__ import annotations
 
@@ -8,19 +8,13 @@ from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, box, write
 from hvgui.gui.cards.painted_chart import PaintedChart
-from hvgui.gui.graphs.migration_scene import MigrationScene
-from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.painting import draw_line, line_pen
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.step_list import ListedStep
 
-_CARD_SHARE = 0.235
+_CARDS_SHARE = 0.705
+"""Of the width. The arrows have the rest."""
 _CARD_HEIGHT = 88.0
 _PADDING = 10.0
 _ICON = 18
@@ -30,7 +24,7 @@ _HEAD = 7.0
 
 @dataclass(frozen=True)
 class Station:
-    """A node or the storage. `share` is how much of the VM is there, 0..1."""
+    """A node, the storage or a folder. `share` is how much of the VM is there, 0..1."""
 
     icon: str
     name: str
@@ -47,56 +41,13 @@ class Leg:
     done: float
 
 
-Route = tuple[tuple[Station, ...], tuple[Leg, ...]]
-
-
-def route_of(cluster: Cluster, scene: MigrationScene, steps: tuple[ListedStep, ...]) -> Route:
-    """Return the stations and legs of a quick migration or a move, from its three steps."""
-    source = node_name(cluster, scene.source)
-    target = "–"
-    if scene.target is not None:
-        target = node_name(cluster, scene.target)
-    if scene.kind is TaskKind.QUICK_MIGRATION:
-        return _route_of_saved_state(source, target, scene.vm.memory_bytes, steps)
-    return _route_of_move(source, target, steps)
-
-
-def _route_of_saved_state(source: str, target: str, memory_bytes: int, steps: tuple[ListedStep, ...]) -> Route:
-    saving, reading, starting = steps
-    stations = (
-        Station("server", source, tr("Saves {size}", size=format_bytes(memory_bytes)), 1.0 - saving.done_share),
-        Station("database", tr("Storage"), tr("Stores the state"), saving.done_share - starting.done_share),
-        Station("server", target, tr("Restores the VM"), reading.done_share),
-    )
-    return stations, (_leg("Write", saving), _leg("Read", reading))
-
-
-def _route_of_move(source: str, target: str, steps: tuple[ListedStep, ...]) -> Route:
-    stopping, moving, starting = steps
-    at_source = "Shuts the VM down"
-    at_target = "Starts the VM"
-    if moving.seconds and not starting.seconds:  # The VM is off and stays off.
-        at_source = "Releases the VM"
-        at_target = "Takes ownership"
-    stations = (
-        Station("server", source, tr(at_source), 1.0 - stopping.done_share),
-        Station("database", tr("Storage"), tr("Disks don't move"), 1.0),
-        Station("server", target, tr(at_target), starting.done_share),
-    )
-    return stations, (_leg("Release", stopping), _leg("Take over", moving))
-
-
-def _leg(action: str, step: ListedStep) -> Leg:
-    return Leg(tr(action), step.duration, step.done_share)
-
-
 class RoutePicture(PaintedChart):
-    """Three cards joined by arrows, which are dashed until the VM has passed them."""
+    """Cards joined by arrows, which are dashed until the VM has passed them."""
 
     takes_input = False
 
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__("route", tr("Migration path"), parent)
+    def __init__(self, title: str, parent: QWidget | None = None) -> None:
+        super().__init__("route", title, parent)
         self.stations: tuple[Station, ...] = ()
         self.legs: tuple[Leg, ...] = ()
         self.setMinimumSize(240, 100)
@@ -114,7 +65,7 @@ class RoutePicture(PaintedChart):
     def paint(self, painter: QPainter, _visible: QRegion) -> None:
         if not self.legs:
             return
-        width = (self.width() - 2) * _CARD_SHARE
+        width = (self.width() - 2) * _CARDS_SHARE / len(self.stations)
         top = (self.height() - _CARD_HEIGHT) / 2
         gap = (self.width() - 2 - width * len(self.stations)) / len(self.legs)
         for place, station in enumerate(self.stations):

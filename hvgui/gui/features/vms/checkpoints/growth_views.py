@@ -1,0 +1,85 @@
+"""The graphs of a checkpoint's whole life: how it can grow in a week, and what was written since it was taken."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.volume_space import StoragePlace, place_size, vm_space
+from hvgui.cluster.values.units import format_percent, in_seconds
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.live_chart import Curve, LimitLine
+from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.views import GraphView, plain_curve
+from hvgui.gui.style.translate import tr
+
+_DAY_SECONDS = 86_400.0
+_DAYS = 7.0
+_DAILY_SHARES = (0.01, 0.1)
+"""How much of its data a quiet and a busy VM might change in a day. These are our own examples."""
+_MAX_LIMIT_FACTOR = 4.0
+"""The volume's end stays out of view if it's so many times higher than the band, which would become flat."""
+_MARGIN_SHARE = 0.2
+
+
+def week_views(
+    job: Job[Any], vms: Sequence[VirtualMachine], place: StoragePlace, title: str, note: str
+) -> list[GraphView]:
+    """Return examples for the size of the VMs' checkpoints in a place, unless that of their disks isn't known."""
+    spaces = [vm_space(job.cluster, vm, place) for vm in vms]
+    data_bytes = sum(space.disk_bytes for space in spaces)
+    if not data_bytes:
+        return []
+    now_bytes = float(sum(space.checkpoint_bytes for space in spaces))
+    now = job.now_seconds
+    week = np.array([now, now + _DAYS * _DAY_SECONDS])
+    span = (now - _DAY_SECONDS / 3, float(week[-1]))
+    ends_bytes = [now_bytes + _DAYS * share * data_bytes for share in _DAILY_SHARES]
+    name = place.name_in(job.cluster)
+    curve = Curve(
+        tr("Snapshots on {place}", place=name),
+        ColorRole.MAIN,
+        (np.array([span[0], now]), np.array([now_bytes, now_bytes])),
+        edges=tuple((week, np.array([now_bytes, end_bytes])) for end_bytes in ends_bytes),
+        edge_labels=tuple(tr("if {share} changes a day", share=format_percent(share)) for share in _DAILY_SHARES),
+    )
+    limits = []
+    if size := place_size(job.cluster, place):
+        full_bytes = now_bytes + size.room_bytes
+        is_near = full_bytes <= _MAX_LIMIT_FACTOR * max(ends_bytes)
+        limits.append(LimitLine(full_bytes, tr("Then {place} would be full", place=name), ColorRole.SECOND, is_near))
+    view = GraphView(
+        "week",
+        title,
+        Quantity.BYTES,
+        lambda: [curve],
+        span=lambda: span,
+        note=note,
+        is_measured=False,
+        limits=limits,
+    )
+    return [view]
+
+
+def lost_changes_view(job: Job[Any], taken_seconds: float, lost_bytes: int) -> GraphView:
+    """Return what a VM has written since its last checkpoint, up to the moment when that is discarded."""
+    margin_seconds = _MARGIN_SHARE * (job.start_seconds - taken_seconds)
+    span = (taken_seconds, job.start_seconds + margin_seconds)
+    times = [taken_seconds, job.start_seconds]
+    sizes = [0.0, lost_bytes]
+    forecast = EMPTY_LINE
+    if job.phase is JobPhase.DONE:
+        times += [in_seconds(job.ended_ns or 0)] * 2
+        sizes += [lost_bytes, 0.0]
+    elif not job.phase.is_over and not job.draft.obstacle:
+        forecast = np.array([job.now_seconds, job.now_seconds, span[1]]), np.array([lost_bytes, 0.0, 0.0])
+    curve = plain_curve((np.array(times), np.array(sizes)), forecast, name="Changes")
+    title = tr("Since the snapshot")
+    note = tr("Only the size of the changes is known, and not when they were written.")
+    return GraphView("changes", title, Quantity.BYTES, lambda: [curve], span=lambda: span, note=note, is_measured=False)
