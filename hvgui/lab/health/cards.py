@@ -97,7 +97,18 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
             detail = f"They are down for {about(seconds)}"
+    elif overall.value is VerdictValue.NO and verdicts[node].offline:
+        # The answer only names clustered VMs.
+        detail += _unclustered_clause(evidence)
     return HealthCard("node", _NODE_QUESTION, rating, overall.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
+
+
+def _unclustered_clause(evidence: HealthEvidence) -> str:
+    vms = [vm for node in evidence.up for vm in not_clustered(evidence.cluster, node.id)]
+    if not vms:
+        return ""
+    verb = plural(len(vms), "doesn't", "don't")
+    return f", and {some_vms(evidence.cluster, vms)} {verb} fail over"
 
 
 def _storage_card(evidence: HealthEvidence) -> HealthCard:

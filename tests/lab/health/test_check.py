@@ -63,7 +63,7 @@ def test_november_has_one_finding_for_each_of_its_nine_problems_worst_first() ->
     assert _found(report, "volume-full:csv3").days_left is None
     assert [card.rating for card in report.cards] == [Rating.BAD, Rating.GOOD, Rating.WARNING, Rating.UNKNOWN]
     assert report.cards[0].answer == "APP07 and EXCH02 can stay offline"
-    assert report.cards[0].detail == "2 of 5 nodes can fail safely"
+    assert report.cards[0].detail == "2 of 5 nodes can fail safely, and LIC01 doesn't fail over"
 
 
 @pytest.mark.thorough

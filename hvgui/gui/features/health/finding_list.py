@@ -306,7 +306,7 @@ class FixFirstPanel(Panel):
         count = 0 if report is None else len(report.open_findings)
         steps = self._fixes.runbook_steps
         self.heading.setText(tr("Fix first") if count else tr("Findings"))
-        status = counted(count, "{count} finding", "{count} findings, worst first") if count else ""
+        status = "" if report is None else report.counts_text
         self.status.show_message(tr("Checking...") if self._monitor.is_checking else status)
         self.runbook.setText(tr("Runbook ({count})...", count=f"{steps:,}") if steps else tr("Runbook..."))
         self.runbook.setToolTip(tr("Saves the fixes and your other actions as a script for the real cluster."))

@@ -1,6 +1,7 @@
 """Which verdicts the cluster's status line shows, and in which order.
 
 They come from two sources: the quick assessment of this very moment, and the findings of Health, which take longer.
+Whatever is red or amber in the line is one row of Fix first, in the same order, so that Health's badge counts both.
 """
 
 from __future__ import annotations
@@ -11,6 +12,8 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.accepted_risks import NODE_NEEDED
+from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
@@ -19,7 +22,7 @@ from hvgui.gui.model.labels.nodes import as_shown, short_node_state
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.question_thread import GiveWay
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.health.report import HealthFinding, HealthReport
+from hvgui.requests.health.report import HealthFinding, HealthReport, Urgency
 from hvgui.requests.verdicts import assessment
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.node_statements import cpu_shares_of
@@ -33,13 +36,18 @@ _LIVE_ASPECTS = {
     Aspect.QUORUM: "quorum",
     Aspect.NODE_STATE: "node",
     Aspect.UNAVAILABLE: "vms-unavailable",
-    Aspect.MEMORY: "memory",
-    Aspect.PROCESSORS: "processors",
+    Aspect.MEMORY: "full-nodes:memory",
+    Aspect.PROCESSORS: "full-nodes:processors",
     Aspect.CLIENTS: "",
-    Aspect.N_MINUS_1: "overload",
+    Aspect.N_MINUS_1: "",
     Aspect.POOL: "",
 }
-"""Aspects that are shown from the assessment even if they are trouble, each with the kind of its findings."""
+"""Aspects that are shown from the assessment even if they are trouble, each with the key or kind of its finding."""
+_KINDS_OF_ABSENCE = (NODE_NEEDED, "node")
+_KINDS_OF_SHORTAGE = ("overload", "no-reserve", "failure-breaks-rule")
+"""Findings whose titles say what the verdict on N-1 capacity says."""
+_FOLLOW_FROM_ABSENCE = (Aspect.N_MINUS_1, Aspect.QUORUM, Aspect.UNAVAILABLE)
+_JOINER = " · "
 
 
 class ClusterVerdict(msgspec.Struct, frozen=True):
@@ -65,33 +73,70 @@ def with_findings(
 ) -> tuple[ClusterVerdict, ...]:
     """Return the serious findings of Health, with good news and with the verdicts on this very moment.
 
-    Those follow the clock more closely than a health check. They stand for their findings, and lead to them.
+    Those follow the clock more closely than a health check. Each goes with its row, unless Health has none yet.
     `is_current`: nothing has changed since the report, so its simulations can settle a verdict.
     """
     if report is None:
         return tuple(assessed)
-    findings = {finding.key: finding for finding in report.findings}
-    verdicts = []
     if is_current:
         assessed = [_settled(verdict, report) for verdict in assessed]
+    findings = [finding for finding in report.open_findings if not _is_over(finding, assessed)]
+    rows = {finding.key: _of_row(finding, assessed) for finding in findings}
+    others = []
     for verdict in assessed:
-        own = next((finding for finding in findings.values() if _stands_for(verdict, finding)), None)
-        if own is not None and verdict.aspect in _LIVE_ASPECTS:
-            verdicts.append(replace(verdict, finding=findings.pop(own.key).key))
-        elif verdict.aspect in _LIVE_ASPECTS or not Rating(verdict.tone).is_trouble:
-            verdicts.append(verdict)
-    serious = [
-        _of_finding(finding)
-        for finding in findings.values()
-        if finding.severity.rating.is_trouble and not finding.is_accepted and not _is_over(finding, assessed)
-    ]
-    line = (*_about_real_cluster(report), *verdicts, *serious)
-    return tuple(sorted(line, key=_place_in_line))
+        is_trouble = Rating(verdict.tone).is_trouble
+        if any(_stands_for(verdict, finding) for finding in findings):
+            continue
+        if is_trouble and verdict.aspect not in _LIVE_ASPECTS:
+            continue
+        cause = _cause_of(verdict, findings) if is_trouble else None
+        if cause is None:
+            others.append(verdict)
+        elif cause.kind not in _KINDS_OF_SHORTAGE or verdict.tone == Rating.BAD.value:
+            rows[cause.key] = _with_consequence(rows[cause.key], verdict)
+    shown_rows = [row for row in rows.values() if row.aspect is not None or Rating(row.tone).is_trouble]
+    return tuple(sorted((*_about_real_cluster(report), *others, *shown_rows), key=_place_in_line))
 
 
-def _is_over(unmatched: HealthFinding, assessed: Sequence[ClusterVerdict]) -> bool:
+def _of_row(finding: HealthFinding, assessed: Sequence[ClusterVerdict]) -> ClusterVerdict:
+    """Return a finding in the words of this very moment, if one verdict says the same."""
+    own = [verdict for verdict in assessed if _stands_for(verdict, finding)]
+    if len(own) == 1:
+        return replace(own[0], finding=finding.key)
+    return _of_finding(finding)
+
+
+def _cause_of(verdict: ClusterVerdict, findings: Sequence[HealthFinding]) -> HealthFinding | None:
+    """Return the finding that a verdict without one of its own follows from. It is at least as serious."""
+    if verdict.aspect not in _FOLLOW_FROM_ABSENCE:
+        return None
+    serious = [finding for finding in findings if finding.severity.rating.rank >= Rating(verdict.tone).rank]
+    causes = [finding for finding in serious if finding.kind in _KINDS_OF_ABSENCE]
+    if verdict.aspect is Aspect.N_MINUS_1:
+        alike = [finding for finding in serious if finding.severity.rating.value == verdict.tone]
+        causes += [finding for finding in alike if finding.kind in _KINDS_OF_SHORTAGE]
+        causes += [finding for finding in alike if _spoils_failover(finding)]
+    return next(iter(causes), None)
+
+
+def _spoils_failover(finding: HealthFinding) -> bool:
+    changes_answer = Question.FAILOVER in finding.questions or Question.QUORUM in finding.questions
+    return changes_answer and finding.urgency is Urgency.ON_FAILURE
+
+
+def _with_consequence(row: ClusterVerdict, verdict: ClusterVerdict) -> ClusterVerdict:
+    """Add a verdict to the row of its cause. Only the first is named, because the line is short."""
+    text = row.text
+    if _JOINER not in text:
+        text = f"{text}{_JOINER}{verdict.text}"
+    return replace(row, text=text, why=f"{row.why} {verdict.why}")
+
+
+def _is_over(finding: HealthFinding, assessed: Sequence[ClusterVerdict]) -> bool:
     """Return whether a finding on a node's state is obsolete. That state changes faster than Health checks it."""
-    return bool(assessed) and unmatched.kind == _LIVE_ASPECTS[Aspect.NODE_STATE]
+    if not assessed or finding.kind != _LIVE_ASPECTS[Aspect.NODE_STATE]:
+        return False
+    return not any(_stands_for(verdict, finding) for verdict in assessed)
 
 
 def _place_in_line(verdict: ClusterVerdict) -> int:
@@ -143,11 +188,11 @@ def more_text(verdicts: Sequence[ClusterVerdict], shown_count: int, report: Heal
 
 
 def _stands_for(verdict: ClusterVerdict, finding: HealthFinding) -> bool:
-    if verdict.aspect is None or finding.kind != _LIVE_ASPECTS.get(verdict.aspect) or verdict.tone == "good":
+    if verdict.aspect is None or verdict.tone == "good":
         return False
-    if verdict.aspect is Aspect.N_MINUS_1:
-        return verdict.tone == finding.severity.rating.value
-    return verdict.ref.kind is not Kind.NODE or any(subject.id == verdict.ref.node for subject in finding.objects[:1])
+    if _LIVE_ASPECTS.get(verdict.aspect) not in (finding.kind, finding.key):
+        return False
+    return verdict.ref.kind is not Kind.NODE or any(subject.id == verdict.ref.node for subject in finding.objects)
 
 
 def assess(

@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
+import pytest
+
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.gui.features.overview.verdicts import ClusterVerdict, more_text, not_shown, with_findings
+from hvgui.gui.features.health.tab import badge_of
+from hvgui.gui.features.overview.verdicts import ClusterVerdict, assess, more_text, not_shown, with_findings
 from hvgui.gui.model.labels.states import part_of
+from hvgui.lab.health.check import first_look
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport, HealthSeverity
+from hvgui.simulation import Lab
 
 _GB = 2**30
 
@@ -23,6 +28,28 @@ def test_shown_and_further_findings_add_up_to_those_of_health() -> None:
     listed = [verdict.text for verdict in not_shown(verdicts, 1, report)]
     assert listed == ["warning", "info", "No N-1 capacity", "3 of 3 votes"]
     assert more_text(assessed, 1, None) == "1 more"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("request_name", ["", "crash-node", "drain-node"])
+@pytest.mark.parametrize("name", ["article-lab", "small-business", "todays-business", "inherited-cluster"])
+def test_trouble_in_the_line_is_the_top_of_fix_first_and_the_badge_counts_it(name: str, request_name: str) -> None:
+    lab = Lab.load(name)
+    if request_name:
+        lab.ask(request_name, node=next(iter(lab.nodes)).name)
+        lab.run(minutes=20)
+    report = first_look(lab.world.cluster)
+    line = with_findings(assess(lab.world.cluster, None), report, is_current=True)
+    trouble = [verdict for verdict in line if verdict.tone in ("bad", "warning") and verdict.tab != "health"]
+    rows = [finding for finding in report.open_findings if finding.severity.rating.is_trouble]
+    assert [(verdict.finding, verdict.tone) for verdict in trouble] == [
+        (finding.key, finding.severity.rating.value) for finding in rows
+    ]
+    badge = badge_of(report)
+    assert badge.number == sum(verdict.tone == badge.tone for verdict in trouble)
+    assert report.counts_text.startswith(f"{badge.number} ")
+    lacks_capacity = report.node_failure is not None and report.node_failure.rating.value == "bad"
+    assert lacks_capacity == any(report.node_failure.title in verdict.text for verdict in trouble)
 
 
 def test_size_just_below_the_next_unit_has_the_unit_of_its_part() -> None:

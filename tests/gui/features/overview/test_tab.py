@@ -117,7 +117,8 @@ def test_current_health_check_settles_what_only_a_simulation_can_tell(monkeypatc
     report = check_health(new_world(cluster.record()))
     monkeypatch.setattr("hvgui.requests.failover_rules.n_minus_1.MAX_PLACED", 0)
     lines = (with_findings(assess(cluster, None), report, is_current=is_current) for is_current in (False, True))
-    assert [one.tone for line in lines for one in line if one.tab == "what if"] == ["muted", "bad"]
+    titles = ("N-1 capacity is unknown", report.node_failure.title)
+    assert [one.tone for line in lines for one in line if one.text.endswith(titles)] == ["muted", "bad"]
 
 
 @pytest.mark.thorough
