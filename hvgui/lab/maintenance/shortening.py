@@ -30,11 +30,13 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
 )
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.pool_capacity import REPAIR_SPEED_FROM
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.cluster.values.units import nanoseconds
 from hvgui.lab.maintenance.can_lose import least_to_lose, rank_of
 from hvgui.lab.maintenance.choices import usual_order
 from hvgui.lab.maintenance.findings import new_troubles
@@ -101,7 +103,7 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
     """Add the shortcuts of a night that completes, and sentences on the ideas that didn't help."""
     if forecast.choices.has_failure:
         return forecast
-    judge = _Judge(forecast)
+    judge = _Judge(forecast, is_real=is_imported(cluster))
     ideas = list(_ideas(cluster, forecast))
     in_vain = list(_not_worth_trying(forecast.night))
     # First the best idea for each lever.
@@ -279,8 +281,9 @@ def _combined(choices: MaintenanceChoices, parts: Sequence[_Idea]) -> _Idea:
 class _Judge:
     """Compares the nights of other choices with that of a forecast."""
 
-    def __init__(self, forecast: MaintenanceForecast) -> None:
+    def __init__(self, forecast: MaintenanceForecast, *, is_real: bool) -> None:
         self._forecast = forecast
+        self._is_real = is_real
         self._night = forecast.night
         self._tried: dict[MaintenanceChoices, Tried] = {}
         self.noticeable_seconds = _noticeable_seconds(forecast.night)
@@ -415,7 +418,7 @@ class _Judge:
         before = _longest_blackout(self._night)
         after = _longest_blackout(night)
         if after > max(1.0, _NOTABLE_BLACKOUT_FACTOR * before):
-            yield f"The longest blackout is {format_seconds(after)}."
+            yield f"The longest blackout is {blackout_text(after, is_real=self._is_real)}."
 
 
 def _longest_blackout(night: Night) -> float:

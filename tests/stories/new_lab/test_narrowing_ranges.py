@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from disk_cases import Grove
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
@@ -102,3 +105,19 @@ def test_plan_gives_the_range_of_its_end(qtbot, real):
     qtbot.waitUntil(window.guess.isVisible)
     assert "depending on the speed" in window.planner.forecast.verdict
     window.close()
+
+
+@pytest.mark.thorough
+def test_no_blackout_is_promised_to_the_millisecond(qtbot, real):
+    select_object(real, erp(real))
+    run_command(real, "vm.quick-migrate")
+    dialog = visible_widget(real, MigrateDialog)
+    qtbot.waitUntil(lambda: "the blackout would be" in dialog.answer.text)
+    texts = [dialog.answer.text]
+    dialog.close()
+    run_command(real, "cluster.compare#migration")
+    page = visible_widget(real, MigrationComparison)
+    qtbot.waitUntil(lambda: "is unavailable for" in page.answer.text)
+    texts += [page.answer.text, *(side.figures.text() for side in page.sides)]
+    assert [text for text in texts if re.search(r"\d ms|\d\.\d s", text)] == []
+    assert " to " in page.sides[1].figures.text().partition(",")[0]

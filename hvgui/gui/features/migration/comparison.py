@@ -12,9 +12,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.features.migration.comparison_side import ROOM_BEHIND, ComparisonSide
-from hvgui.gui.graphs.migration_series import MigrationSeries
+from hvgui.gui.features.migration.comparison_side import ROOM_BEHIND, ComparisonSide, ShownMigration
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.live_query import LiveQuery
@@ -160,7 +158,7 @@ class MigrationComparison(AnswerPage):
         until_seconds = max((migration.end_seconds for migration in known), default=10.0) * ROOM_BEHIND
         for side, migration in zip(self.sides, migrations, strict=True):
             side.draw(migration, until_seconds)
-        sentence = compared(vm_name(self._bridge.cluster, self._vm), [migration.series for migration in known])
+        sentence = compared(vm_name(self._bridge.cluster, self._vm), known)
         if sentence:
             self.answer.show_sentence(sentence, Rating.IN_PROGRESS)
         elif self._pending:
@@ -172,13 +170,12 @@ class MigrationComparison(AnswerPage):
         self.query.cancel()
 
 
-def compared(vm: str, migrations: Sequence[MigrationSeries]) -> str:
+def compared(vm: str, migrations: Sequence[ShownMigration]) -> str:
     """Return the difference between two migrations in one sentence, or an empty string unless both have succeeded."""
-    parts = [(tr(TASK_KINDS[series.kind]).lower(), series.result) for series in migrations]
     known = [
-        tr("{length} with {kind}", length=format_seconds(result.blackout_seconds), kind=kind)
-        for kind, result in parts
-        if result
+        tr("{length} with {kind}", length=migration.blackout_text, kind=tr(TASK_KINDS[migration.series.kind]).lower())
+        for migration in migrations
+        if migration.series.result
     ]
     if len(known) > 1:
         return tr("{vm} is unavailable for {first}, and for {second}.", vm=vm, first=known[0], second=known[1])

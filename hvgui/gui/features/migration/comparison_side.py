@@ -12,7 +12,9 @@ from PySide6.QtCore import QSignalBlocker, Signal
 from PySide6.QtWidgets import QComboBox, QFrame, QGridLayout, QWidget
 
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
+from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.graphs.axes import Clock, Quantity, Ticks, time_ticks
@@ -50,6 +52,21 @@ class ShownMigration:
     series: MigrationSeries
     buffer: Line = EMPTY_LINE
     stalls: tuple[StallSpan, ...] = ()
+    is_rough: bool = False
+    """Whether it's a forecast for a real cluster, which isn't known to the millisecond."""
+    time_range: TimeRange | None = None
+
+    @property
+    def blackout_text(self) -> str:
+        """How long the VM is paused."""
+        return blackout_text(self.series.blackout_seconds, self.time_range, is_real=self.is_rough)
+
+    @property
+    def duration_text(self) -> str:
+        """How long all of it takes."""
+        if self.time_range is not None:
+            return self.time_range.text
+        return format_seconds(self.series.result.duration_seconds if self.series.result else 0.0)
 
     @property
     def end_seconds(self) -> float:
@@ -133,11 +150,12 @@ class MigrationFigures(QWidget):
         """Return the values in words."""
         return self.accessibleName()
 
-    def show_result(self, result: MigrationResult | None, summary: str) -> None:
+    def show_result(self, migration: ShownMigration | None, summary: str) -> None:
         """Show the values of a migration, or none."""
+        result = None if migration is None else migration.series.result
         texts = ("–",) * len(self._values)
-        if result is not None:
-            times = map(format_seconds, (result.blackout_seconds, result.duration_seconds))
+        if migration is not None and result is not None:
+            times = (migration.blackout_text.removeprefix("about "), migration.duration_text)
             texts = (*times, format_bytes(result.sent_bytes), f"{result.connections_lost:,}")
         for label, text in zip(self._values, texts, strict=True):
             label.setText(text)
@@ -221,9 +239,11 @@ class ComparisonSide(QFrame):
             return None
         series = series.shifted(-series.start_seconds)
         vm = self._bridge.cluster.vms.get(self._vm)
+        shown = ShownMigration(series, is_rough=is_imported(self._bridge.cluster), time_range=self.forecast.time_range)
         if vm is None or vm.clients.video is None:
-            return ShownMigration(series)
-        return ShownMigration(series, *forecast_stream(series, vm.clients.video.buffer_seconds))
+            return shown
+        buffer, stalls = forecast_stream(series, vm.clients.video.buffer_seconds)
+        return dataclasses.replace(shown, buffer=buffer, stalls=stalls)
 
     def _recorded(self, task_id: TaskId) -> ShownMigration | None:
         history = history_of(self._bridge)
@@ -248,20 +268,21 @@ class ComparisonSide(QFrame):
         vm = self._bridge.cluster.vms.get(self._vm)
         series = migration.series
         bands = pause_bands(series)
-        self.memory.show_course(series.rest, until_seconds, bands)
         plain = tuple(dataclasses.replace(band, label="") for band in bands)
+        self.memory.show_course(series.rest, until_seconds, plain if migration.is_rough else bands)
         self.stream.show_course(migration.buffer, until_seconds, stall_bands(migration.stalls) or plain)
         has_video = vm is not None and vm.clients.video is not None
-        self.figures.show_result(series.result, migration_values_text(series, has_video=has_video))
-        self.show_message(*_verdict(series.result, has_video=has_video))
+        self.figures.show_result(migration, migration_values_text(migration, has_video=has_video))
+        self.show_message(*_verdict(migration, has_video=has_video))
 
     def show_message(self, sentence: str, tone: str = "muted") -> None:
         """Set the line above the charts."""
         self._banner.show_message(sentence, tone)
 
 
-def _verdict(result: MigrationResult | None, *, has_video: bool) -> tuple[str, str]:
+def _verdict(migration: ShownMigration, *, has_video: bool) -> tuple[str, str]:
     """Describe what clients notice, and return the tone."""
+    result = migration.series.result
     if result is None:
         return tr("The migration didn't finish."), "bad"
     clients = _clients_text(result, has_video=has_video)
@@ -269,7 +290,7 @@ def _verdict(result: MigrationResult | None, *, has_video: bool) -> tuple[str, s
         return tr("Clients notice: {clients}.", clients=clients), "warning"
     # The two kinds stand side by side, so the same pause gets the same answer in both.
     if is_long_blackout(result.blackout_seconds):
-        pause = format_seconds(result.blackout_seconds)
+        pause = migration.blackout_text
         return tr("Clients notice a blackout of {pause}: {clients}.", pause=pause, clients=clients), "warning"
     return tr("Clients don't notice: {clients}.", clients=clients), "good"
 
@@ -285,17 +306,17 @@ def _clients_text(result: MigrationResult, *, has_video: bool) -> str:
     return ", ".join(filter(None, parts))
 
 
-def migration_values_text(series: MigrationSeries, *, has_video: bool = True) -> str:
+def migration_values_text(migration: ShownMigration, *, has_video: bool = True) -> str:
     """Summarize a migration: `21 s, blackout 182 ms, 1.99 GB sent, video plays on, no connection broken`.
 
     The video is left out if there is none or it wasn't watched.
     """
-    result = series.result
+    result = migration.series.result
     if result is None:
         return tr("The migration didn't finish.")
     parts = (
-        tr("duration {length}", length=format_seconds(result.duration_seconds)),
-        tr("blackout {length}", length=format_seconds(result.blackout_seconds)),
+        tr("duration {length}", length=migration.duration_text),
+        tr("blackout {length}", length=migration.blackout_text),
         tr("{size} sent", size=format_bytes(result.sent_bytes)),
         _clients_text(result, has_video=has_video),
     )

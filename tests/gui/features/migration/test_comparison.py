@@ -17,7 +17,12 @@ from hvgui.cluster.results.metrics import StreamProgress
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.features.migration.comparison import MigrationComparison
-from hvgui.gui.features.migration.comparison_side import forecast_stream, migration_values_text, recorded_stream
+from hvgui.gui.features.migration.comparison_side import (
+    ShownMigration,
+    forecast_stream,
+    migration_values_text,
+    recorded_stream,
+)
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_series import series_of_ended
 from hvgui.gui.graphs.plot import value_at
@@ -68,10 +73,10 @@ def test_observed_times_are_relative_to_the_migration_start() -> None:
 
 
 def test_values_as_text() -> None:
-    assert migration_values_text(series_of_ended(QUICK)) == (
+    assert migration_values_text(ShownMigration(series_of_ended(QUICK))) == (
         "duration 40 s, blackout 40 s, 2 GB sent, the video stalls for 38 s, 4 connections lost"
     )
-    ended = series_of_ended(Script(live_task(), blackout_seconds=0.5).ended_task())
+    ended = ShownMigration(series_of_ended(Script(live_task(), blackout_seconds=0.5).ended_task()))
     assert "the video keeps playing" in migration_values_text(ended)
     assert "video" not in migration_values_text(ended, has_video=False)
 

@@ -12,6 +12,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
@@ -155,7 +156,8 @@ def _with_effect_of_remedy(job: MigrateJob, brief: Brief) -> Brief:
     remedy = job.remedies.best
     if remedy is not None:
         template = "{circumstance}, the blackout would be {blackout}."
-        effect = tr(template, circumstance=remedy.circumstance, blackout=format_seconds(remedy.blackout_seconds))
+        blackout = blackout_text(remedy.blackout_seconds, is_real=is_imported(job.cluster))
+        effect = tr(template, circumstance=remedy.circumstance, blackout=blackout)
     elif job.remedies.has_found_nothing and job.kind is TaskKind.LIVE_MIGRATION:
         effect = tr("No better network, transport or hour was found.")
     else:
