@@ -7,7 +7,7 @@ import pytest
 from PySide6.QtCore import QPoint, QPointF, Qt
 from PySide6.QtGui import QAction, QDragEnterEvent, QDropEvent
 from PySide6.QtTest import QTest
-from PySide6.QtWidgets import QApplication, QDialog, QLineEdit, QMenu
+from PySide6.QtWidgets import QApplication, QDialog, QLineEdit, QMenu, QPushButton
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.vms import VmState
@@ -21,6 +21,7 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
 from hvgui.gui.shell.menus.palette_model import ObjectEntry, PaletteModel
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_as_mime
+from hvgui.gui.widgets.question import QuestionDialog
 from stand_in import StandInSession
 
 SERVICES = Ref(Kind.SERVICES)
@@ -104,6 +105,41 @@ def test_person_makes_a_folder_for_several_vms_renames_and_deletes_it(
     assert {"SQL01", "SQL02"} <= set(names)
     assert window.context.refs == (SERVICES,)
     assert stand_in.submitted == []  # none of this affects the cluster
+
+
+def _question(window: MainWindow) -> QuestionDialog:
+    return next(question for question in window.findChildren(QuestionDialog) if question.isVisible())
+
+
+@pytest.mark.thorough
+def test_search_is_saved_changed_and_renamed_in_questions(qtbot: QtBot, window: MainWindow, folders: Folders) -> None:
+    folders.typed = "SQL0"
+    window.registry.actions["search.save"].trigger()
+    assert _question(window).note.text().endswith("Now 2 do.")
+    _fill_in(window, qtbot, search_name="Databases")
+    window.registry.actions["folder.change"].trigger()
+    _fill_in(window, qtbot, search_text="SQL01")
+    window.registry.actions["folder.change"].trigger()
+    _question(window).findChild(QPushButton, "rename search").click()
+    _fill_in(window, qtbot, folder_name="First")
+    folders.typed = ""
+    window.registry.actions["search.save"].trigger()
+    assert not _question(window).buttons.main.isEnabled()
+    _fill_in(window, qtbot, search_text="state:off")
+    saved = [(search.name, search.text) for search in folders.searches.values()]
+    assert saved == [("First", "SQL01"), ("state:off", "state:off")]
+
+
+@pytest.mark.thorough
+def test_folder_is_moved_from_the_question_that_renames_it(qtbot: QtBot, window: MainWindow, folders: Folders) -> None:
+    outer = folders.add_folder("Web")
+    inner = folders.add_folder("Shop")
+    window.panes.reveal(inner)
+    window.registry.actions["folder.change"].trigger()
+    _question(window).findChild(QPushButton, "move folder").click()
+    _question(window).field.value = outer.number
+    _fill_in(window, qtbot)
+    assert folders.folders[inner.number].above == outer.number
 
 
 @pytest.mark.thorough

@@ -1,11 +1,9 @@
-"""Dialogs for folders and saved searches."""
+"""Questions about folders and saved searches."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import Any
-
-from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
@@ -14,13 +12,8 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.folders import LONGEST_NAME, MAX_SEARCHES, Folders, SearchFilter
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
-from hvgui.gui.widgets.forms.fields import choice, text
-from hvgui.gui.widgets.forms.lists import text_listing
+from hvgui.gui.widgets.forms.fields import Field, choice, text
 from hvgui.gui.widgets.question import QuestionDialog
-
-_MAX_LISTED = 200
 
 
 def new_folder(context: CommandContext) -> QuestionDialog:
@@ -39,7 +32,7 @@ def _new_folder(context: CommandContext, above: int, vms: list[VirtualMachine]) 
     name = text("folder name", tr("&Name"), "", most=LONGEST_NAME)
 
     def why_not() -> str:
-        return _why_not_folder(folders, name.value, Ref(Kind.FOLDER), above)
+        return folders.why_not(name.value, Ref(Kind.FOLDER), above)
 
     def create() -> None:
         ref = folders.add_folder(name.value, above)
@@ -55,37 +48,48 @@ def _new_folder(context: CommandContext, above: int, vms: list[VirtualMachine]) 
     )
 
 
-def _why_not_folder(folders: Folders, name: str, ref: Ref, above: int) -> str:
-    if not name:
-        return tr("Enter a name.")
-    return folders.why_not(name, ref, above)
-
-
-def change_folder(ref: Ref, context: CommandContext) -> FormDialog:
-    """Return the dialog that renames or moves a folder, or changes a saved search."""
-    folders = context.required_view.folders
+def change_folder(ref: Ref, context: CommandContext) -> QuestionDialog:
+    """Return the question that renames a folder, or changes a saved search. A button leads to the other change."""
     if ref.kind is Kind.SEARCH:
-        search = folders.searches[ref.number]
-        return _search_dialog(context, context.required_view, ref, search.name, search.text)
-    before = folders.folders[ref.number]
-    within = folders.within(ref.number)
-    name = text("folder name", tr("&Name"), before.name, most=LONGEST_NAME)
-    place = choice("folder place", tr("&Location"), before.above, _places(folders, within))
-    vms = [vm for vm in context.cluster.vms.values() if folders.folder_of(vm) in within]
+        question = _change_search(ref, context)
+        question.add_alternative(tr("&Rename..."), "rename search", lambda: _rename(ref, context).open())
+    else:
+        question = _rename(ref, context)
+        question.add_alternative(tr("&Move..."), "move folder", lambda: _move_folder(ref, context).open())
+    return question
 
-    def change() -> None:
-        folders.rename_folder(ref.number, name.value)
+
+def _rename(ref: Ref, context: CommandContext) -> QuestionDialog:
+    folders = context.required_view.folders
+    name = text("folder name", tr("&Name"), folders.name_of(ref), most=LONGEST_NAME)
+    above = folders.folders[ref.number].above if ref.kind is Kind.FOLDER else 0
+
+    def why_not() -> str:
+        return folders.why_not(name.value, ref, above)
+
+    def rename() -> None:
+        if ref.kind is Kind.SEARCH:
+            folders.save_search(name.value, folders.searches[ref.number].text, ref.number)
+        else:
+            folders.rename_folder(ref.number, name.value)
+
+    sentence = tr("Rename {folder}?", folder=name.value)
+    return _question(context, sentence, why_not, rename, name="rename folder", verb=tr("Rename"), field=name)
+
+
+def _move_folder(ref: Ref, context: CommandContext) -> QuestionDialog:
+    folders = context.required_view.folders
+    folder = folders.folders[ref.number]
+    place = choice("folder place", tr("&Location"), folder.above, _places(folders, folders.within(ref.number)))
+
+    def why_not() -> str:
+        return folders.why_not(folder.name, ref, place.value)
+
+    def move() -> None:
         folders.put_folder(ref.number, place.value)
 
-    page = TreeEditPage(
-        tr("Rename or move {folder}", folder=before.name),
-        "change folder",
-        (name, place),
-        why_not=lambda: _why_not_folder(folders, name.value, ref, place.value),
-        vms=lambda: vms,
-        arrange=change,
-    )
-    return page.in_dialog_of(context)
+    sentence = tr("Move {folder}?", folder=folder.name)
+    return _question(context, sentence, why_not, move, name="move folder", verb=tr("Move"), field=place)
 
 
 def delete_folder(ref: Ref, context: CommandContext) -> QuestionDialog:
@@ -115,42 +119,77 @@ def _places(folders: Folders, without: set[int]) -> dict[int, str]:
     return {0: tr("Virtual machines"), **dict(sorted(paths.items(), key=lambda pair: pair[1].casefold()))}
 
 
-def save_search(context: CommandContext) -> FormDialog:
-    """Return the dialog that saves the current filter under a name."""
+def save_search(context: CommandContext) -> QuestionDialog:
+    """Return the question that names the tree's filter. Without a filter, it asks for one, which is the name too."""
     view = context.required_view
-    return _search_dialog(context, view, Ref(Kind.SEARCH), "", view.folders.typed)
-
-
-def _search_dialog(context: CommandContext, view: ClusterView, ref: Ref, name: str, sought: str) -> FormDialog:
     folders = view.folders
-    title = text("search name", tr("&Name"), name, most=LONGEST_NAME)
-    filter_text = text("search text", tr("&Search for"), sought, example="state:off node:HV02", most=500)
+    typed = folders.typed.strip()
+    if typed:
+        field = text("search name", tr("&Name"), typed[:LONGEST_NAME], most=LONGEST_NAME)
+        sentence = tr("Save the search for {words} in the tree?", words=typed)
+    else:
+        field = _search_field("")
+        sentence = tr("Save a search in the tree?")
 
     def why_not() -> str:
-        if not title.value:
-            return tr("Enter a name.")
-        if not SearchFilter.read(filter_text.value):
-            return tr("Enter what to search for.")
-        if not ref.number and len(folders.searches) >= MAX_SEARCHES:
+        if len(folders.searches) >= MAX_SEARCHES:
             return tr("Can't save more than {count} searches. Delete one first.", count=MAX_SEARCHES)
-        return folders.why_not(title.value, ref)
-
-    def matching_vms() -> list[VirtualMachine]:
-        wanted = SearchFilter.read(filter_text.value)
-        if not wanted:
-            return list(view.cluster.vms.values())
-        return [vm for vm in view.cluster.vms.values() if wanted.fits_vm(view, vm.id)]
+        return _why_not_search(typed or field.value) or folders.why_not(field.value[:LONGEST_NAME], Ref(Kind.SEARCH))
 
     def save() -> None:
-        saved = folders.save_search(title.value, filter_text.value, ref.number)
-        context.window.reveal(saved)
+        context.window.reveal(folders.save_search(field.value[:LONGEST_NAME], typed or field.value))
 
-    about = Explanation(tr("The search appears in the tree, and always lists the VMs that match it at the moment."))
-    heading = tr("Change saved search") if ref.number else tr("Save search")
-    page = TreeEditPage(
-        heading, "save search", (title, filter_text, about), why_not=why_not, vms=matching_vms, arrange=save
+    question = _question(
+        context, sentence, why_not, save, name="save search", title=tr("Save search"), verb=tr("Save"), field=field
     )
-    return page.in_dialog_of(context)
+    _count_matches(question, view, lambda: typed or field.value)
+    return question
+
+
+def _change_search(ref: Ref, context: CommandContext) -> QuestionDialog:
+    view = context.required_view
+    search = view.folders.searches[ref.number]
+    field = _search_field(search.text)
+
+    def why_not() -> str:
+        return _why_not_search(field.value)
+
+    def save() -> None:
+        context.window.reveal(view.folders.save_search(search.name, field.value, ref.number))
+
+    sentence = tr("Change what {search} lists?", search=search.name)
+    title = tr("Change saved search")
+    question = _question(
+        context, sentence, why_not, save, name="change search", title=title, verb=tr("Save"), field=field
+    )
+    _count_matches(question, view, lambda: field.value)
+    return question
+
+
+def _search_field(words: str) -> Field[str]:
+    return text("search text", tr("&Search for"), words, example="state:off node:HV02", most=500)
+
+
+def _why_not_search(words: str) -> str:
+    if SearchFilter.read(words):
+        return ""
+    return tr("Enter what to search for.")
+
+
+def _count_matches(question: QuestionDialog, view: ClusterView, words: Callable[[], str]) -> None:
+    """Keep the number of the VMs that a search finds in the question's gray line."""
+
+    def count() -> None:
+        note = tr("It always lists the VMs that match at the moment.")
+        if wanted := SearchFilter.read(words()):
+            matches = sum(wanted.fits_vm(view, vm) for vm in view.cluster.vms)
+            note = f"{note} {counted(matches, 'Now {count} does.', 'Now {count} do.')}"
+        question.note.setText(note)
+
+    count()
+    question.note.show()
+    if question.field is not None:
+        question.field.changed.connect(count)
 
 
 def _question(
@@ -173,53 +212,3 @@ def _question(
     if context.bridge is not None:
         context.bridge.destroyed.connect(question.reject)
     return question
-
-
-class TreeEditPage(AnswerPage):
-    """The page that edits a folder or a saved search. Its picture lists the virtual machines in it."""
-
-    opening_size = SMALL_SIZE
-
-    def __init__(
-        self,
-        title: str,
-        name: str,
-        rows: Sequence[QWidget],
-        *,
-        why_not: Callable[[], str],
-        vms: Callable[[], list[VirtualMachine]],
-        arrange: Callable[[], None],
-    ) -> None:
-        self._why_not = why_not
-        self._vms = vms
-        self._arrange = arrange
-        self._list = text_listing(f"{name} vms", tr("Virtual machines"))
-        super().__init__(title, name, rows, self._list)
-        self.next_text = tr("Save")
-        self.cancel_text = tr("Cancel")
-        self.changed.connect(self.entered)
-
-    def entered(self) -> None:
-        vms = self._vms()
-        self._list.clear()
-        self._list.addItems([vm.name for vm in vms[:_MAX_LISTED]])
-        if reason := self._why_not():
-            is_edited = any(field.is_edited for field in self.fields)
-            self.answer.show_sentence(reason, Rating.BAD if is_edited else Rating.IN_PROGRESS)
-            return
-        sentence = counted(len(vms), "It has {count} virtual machine now.", "It has {count} virtual machines now.")
-        self.answer.show_sentence(sentence, Rating.GOOD)
-
-    def in_dialog_of(self, context: CommandContext) -> FormDialog:
-        """Return the page in a dialog that closes with the lab."""
-        dialog = FormDialog(self, context.parent)
-        if context.bridge is not None:
-            context.bridge.destroyed.connect(dialog.reject)
-        return dialog
-
-    def why_not(self) -> str:
-        return self._why_not()
-
-    def pressed(self) -> bool:
-        self._arrange()
-        return True
