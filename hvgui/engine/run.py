@@ -119,7 +119,8 @@ def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], 
         _deliver(world, sink)
         return Outcome(False, stopped_by)
     assumptions.make_way(world, problems)
-    task = dispatch.begin(world, request)
+    with assumptions.noting_entered_defaults(world.cluster, request):
+        task = dispatch.begin(world, request)
     operation = operations.begin(world, request) if task is None else None
     _work_out_consequences(world, sink, should_stop)
     return Outcome(True, problems, task, operation)

@@ -391,6 +391,8 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     other_roles: tuple[str, ...] = ()
     """The names of the roles that are no VMs, such as a file server."""
     absent: tuple[AbsentSetting, ...] = ()
+    entered_defaults: tuple[AbsentSetting, ...] = ()
+    """Settings that weren't read, and that the user has set to their default."""
 
     @property
     def is_partial(self) -> bool:

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from itertools import starmap
+
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import AutoBalancer
 from hvgui.cluster.records.failover import ResiliencySettings
-from hvgui.cluster.records.gaps import OptionalSetting, Topic
+from hvgui.cluster.records.gaps import AbsentSetting, OptionalSetting, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import usual_heartbeat
 from hvgui.cluster.records.sources import Input
@@ -67,14 +70,18 @@ def _is_unread(cluster: Cluster, fact: Fact, record: object) -> bool:
     if isinstance(fact, Topic):
         return _has_gap(cluster, fact, record)
     if isinstance(fact, OptionalSetting):
-        is_missing = _is_absent(cluster, fact, record) or _has_gap(cluster, Topic.SETUP, record)
-        return is_missing and not _was_changed(cluster, fact, record)
+        is_entered = _was_changed(cluster, fact, record) or _is_listed(cluster.gaps.entered_defaults, fact, record)
+        return _is_missing(cluster, fact, record) and not is_entered
     if isinstance(fact, Input):
         if not isinstance(record, Subject) or fact not in inputs_of(record):
             return False
         origin = origin_of(cluster, fact, record)
         return origin is not None and origin.source.is_guess
     return True
+
+
+def _is_missing(cluster: Cluster, setting: OptionalSetting, record: object) -> bool:
+    return _is_listed(cluster.gaps.absent, setting, record) or _has_gap(cluster, Topic.SETUP, record)
 
 
 def _has_gap(cluster: Cluster, topic: Topic, record: object) -> bool:
@@ -104,11 +111,33 @@ def _was_changed(cluster: Cluster, setting: OptionalSetting, record: object) -> 
     return isinstance(record, VirtualMachine) and setting in _IS_CHANGED_IN_VM and _IS_CHANGED_IN_VM[setting](record)
 
 
-def _is_absent(cluster: Cluster, setting: OptionalSetting, record: object) -> bool:
-    for absent in cluster.gaps.absent:
-        if absent.setting is not setting:
+def _is_listed(listed: Iterable[AbsentSetting], setting: OptionalSetting, record: object) -> bool:
+    for entry in listed:
+        if entry.setting is not setting:
             continue
-        if absent.subjects and isinstance(record, VirtualMachine | Node):
-            return record.id in absent.subjects
+        if entry.subjects and isinstance(record, VirtualMachine | Node):
+            return record.id in entry.subjects
         return True
     return False
+
+
+def changed_settings(cluster: Cluster, record: object) -> set[OptionalSetting]:
+    """Return the optional settings of an object that differ from their defaults. See `note_defaults`."""
+    is_of_cluster = not isinstance(record, VirtualMachine | Node)
+    settings = (setting for setting in OptionalSetting if (setting in _IS_CHANGED_IN_CLUSTER) == is_of_cluster)
+    return {setting for setting in settings if _was_changed(cluster, setting, record)}
+
+
+def note_defaults(cluster: Cluster, record: object, changed_before: set[OptionalSetting]) -> None:
+    """Note the settings that a request has set back to their defaults, which would look unread again."""
+    reset = changed_before - changed_settings(cluster, record)
+    subjects = {entry.setting: entry.subjects for entry in cluster.gaps.entered_defaults}
+    unread = [setting for setting in OptionalSetting if setting in reset and _is_unread(cluster, setting, record)]
+    for setting in unread:
+        if isinstance(record, VirtualMachine | Node):
+            subjects[setting] = (*subjects.get(setting, ()), record.id)
+        else:
+            subjects[setting] = ()
+    if unread:
+        entries = tuple(starmap(AbsentSetting, subjects.items()))
+        cluster.put(replace(cluster.gaps, entered_defaults=entries))

@@ -6,22 +6,26 @@ and `make_way` then replaces the guess by one with which the request can be carr
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.assumptions import Assumed, Assumption, RunningVm, assume
 from hvgui.cluster.rules.gaps import mark_entered
 from hvgui.cluster.rules.sources import note_new_assumption, origin_of
+from hvgui.cluster.rules.unread_settings import changed_settings, note_defaults
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
 from hvgui.requests.checks.assumptions import AssumedSpaceWarning
 from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -34,6 +38,28 @@ def make_way(world: World, warnings: Iterable[Problem]) -> None:
             _assume(world, problem.refusal.instead)
         elif isinstance(problem, AssumedSpaceWarning):
             _enlarge_volume(world, problem)
+
+
+@contextmanager
+def noting_entered_defaults(cluster: Cluster, request: Request) -> Iterator[None]:
+    """Wrap the start of a request, which may set a setting that wasn't read back to its default."""
+    if not cluster.gaps.is_recorded:
+        yield
+        return
+    changed_before = changed_settings(cluster, _subject_of(cluster, request))
+    yield
+    subject = _subject_of(cluster, request)
+    if changed_before and subject is not None:
+        note_defaults(cluster, subject, changed_before)
+
+
+def _subject_of(cluster: Cluster, request: Request) -> object:
+    """Return the record whose settings a request can change. None: it no longer exists."""
+    if (vm := getattr(request, "vm", None)) is not None:
+        return cluster.vms.get(vm)
+    if (node := getattr(request, "node", None)) is not None:
+        return cluster.nodes.get(node)
+    return cluster
 
 
 def _assume(world: World, assumption: Assumption) -> None:

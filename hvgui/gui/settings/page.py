@@ -89,7 +89,7 @@ class SettingsPage(FormPage, Generic[R]):
 
     @classmethod
     def is_wholly_unread(cls, cluster: Cluster, record: object) -> bool:
-        """Return whether none of the page's values was read of an object, so that its summary is the lab's own."""
+        """Return whether none of the page's values was read of an object, so that the list of pages says so."""
         if unread_names(cluster, cls.topics, record):
             return True
         return bool(cls.facts) and len(unread_names(cluster, cls.facts, record)) == len(cls.facts)

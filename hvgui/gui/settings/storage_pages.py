@@ -206,6 +206,11 @@ class SanPage(SettingsPage[San]):
         """Say whether it has ODX."""
         return tr("ODX: {support}", support=odx_text(cluster, san))
 
+    @classmethod
+    def is_wholly_unread(cls, cluster: Cluster, record: object) -> bool:
+        """Its summary is what was entered, or says itself that it isn't known."""
+        return False
+
     def build(self) -> None:
         cluster = self.cluster
         self.latency = self.setting(

@@ -214,7 +214,10 @@ class SettingsWindow(SecondaryWindow):
 
     def _common_summary(self, page_class: type[SettingsPage[Any]]) -> Generator[None, None, str]:
         """Find the summary that all objects have in common. A few objects take a single step."""
-        if self.subject.is_unread(page_class.topics):
+        subject = self.subject
+        if subject.is_unread(page_class.topics):
+            return tr(NOT_READ)
+        if subject.records and page_class.is_wholly_unread(subject.cluster, subject.records[0]):
             return tr(NOT_READ)
         lines: set[str] = set()
         for start in range(0, len(self.subject.refs), _RECORDS_PER_STEP):
@@ -224,10 +227,7 @@ class SettingsWindow(SecondaryWindow):
             lines.update(page_class.summary(self.subject.cluster, record) for record in records)
             if len(lines) > 1:
                 return tr(DIFFERENT_VALUES)
-        line = next(iter(lines), "")
-        if line in ("", tr(NOT_READ)) or not page_class.is_wholly_unread(self.subject.cluster, self.subject.records[0]):
-            return line
-        return tr("Not read; in the lab: {value}", value=line)
+        return next(iter(lines), "")
 
     def _show_summaries(self) -> None:
         for page_id in self.listed:

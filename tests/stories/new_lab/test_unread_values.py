@@ -9,6 +9,7 @@ from barely_read import barely_read, barely_read_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.records.vm_settings import Scheduling
+from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.rules.unread_settings import unread_names
 from hvgui.exchange.inventory.accounting.gap_search import OPTIONAL_PROPERTIES
 from hvgui.exchange.inventory.format.properties import properties as inventory_properties
@@ -17,6 +18,10 @@ from hvgui.gui.details.unread_rows import FACTS_OF_ROWS
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.space.volume_chooser import VolumeChooser
+from hvgui.lab.running.session import Session
+from hvgui.requests.failover.failover_policy import SetFailoverPolicy
+from hvgui.requests.failover.resiliency import SetResiliency
+from hvgui.simulation import Lab
 from user_actions import answer_text, label_text, open_settings, run_command, select_object, visible_widget
 
 
@@ -39,6 +44,23 @@ def test_setting_that_was_changed_is_no_longer_called_unread(tmp_path):
     assert unread_names(cluster, (OptionalSetting.RESILIENCY,), cluster)
     cluster.put(replace(cluster.resiliency, quarantine_threshold=5))
     assert not unread_names(cluster, (OptionalSetting.RESILIENCY,), cluster)
+
+
+def test_setting_that_was_set_back_to_its_default_stays_entered(tmp_path):
+    Session.new(barely_read_record(tmp_path), path=tmp_path / "barely.hvlab").close()
+    lab = Lab.open(tmp_path / "barely.hvlab")
+    cluster = lab.world.cluster
+    vm, other = list(cluster.vms.values())[:2]
+    usual = cluster.resiliency
+    for priority in (Priority.HIGH, Priority.MEDIUM):
+        lab.ask(SetFailoverPolicy(vm=vm.id, policy=vm.failover, priority=priority))
+    for resiliency in (replace(usual, quarantine_threshold=5), usual):
+        lab.ask(SetResiliency(resiliency))
+    facts = (OptionalSetting.PRIORITY, OptionalSetting.FAILBACK)
+    assert unread_names(cluster, facts, cluster.vms[vm.id]) == ["the failback"]
+    assert unread_names(cluster, facts, other) == ["the priority", "the failback"]
+    facts = (OptionalSetting.RESILIENCY, OptionalSetting.BALANCER)
+    assert unread_names(cluster, facts, cluster) == ["the automatic balancing"]
 
 
 def test_properties_that_were_not_read_say_so(furnished, tmp_path):
@@ -68,7 +90,10 @@ def test_properties_that_were_not_read_say_so(furnished, tmp_path):
 )
 def test_settings_name_what_was_not_read(furnished, tmp_path, kind, page, name):
     app = furnished(barely_read_record(tmp_path))
-    assert name in label_text(open_settings(app, page, Ref(kind)), "not read")
+    opened = open_settings(app, page, Ref(kind))
+    assert name in label_text(opened, "not read")
+    if page in ("paths", "balancing"):
+        assert opened.window().rows.line(page) == "Not read"
 
 
 @pytest.mark.thorough
