@@ -45,7 +45,7 @@ from hvgui.cluster.records.storage_pool import (
     Resiliency,
     StoragePool,
 )
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.pool_capacity import data_shares, has_room_for_repair
 from hvgui.cluster.rules.quorum import model_of, quorum_status_among, with_assigned_votes, witness_node
 from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.units import in_seconds
@@ -340,6 +340,21 @@ def copy_progress(pool: StoragePool, now_ns: int) -> RepairProgress:
     if repairs.total_bytes:
         return repairs
     return rebalance_progress(pool, now_ns) or repairs
+
+
+def unprotected_bytes(pool: StoragePool, now_ns: int) -> float:
+    """Return the data that lacks a copy: what repairs have left, and what is on failed drives that aren't retired."""
+    left_bytes = repair_progress(pool, now_ns).left_bytes
+    failed = [drive.key for drive in pool.drives if drive.state is DriveState.FAILED]
+    if not failed:
+        return left_bytes
+    shares = data_shares(pool)
+    failed_share = sum(shares.get(key, 0.0) for key in failed)
+    # What a failed drive has missed is a part of its data.
+    for volume in pool.volumes:
+        left_bytes -= sum(repair.left_bytes for repair in volume.repairs if (repair.node, repair.drive) in failed)
+        left_bytes += failed_share * volume.footprint_bytes
+    return left_bytes
 
 
 # In words

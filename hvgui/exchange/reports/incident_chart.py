@@ -69,6 +69,7 @@ _TICK_SECONDS = (5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800
 _SHARE_BEFORE = 0.07
 _MIN_SHARE_AFTER = 0.1
 _MAX_SHARE_AFTER = 0.45
+_SHORT_BAR_SHARE = 0.3
 _MAX_TITLE_SHARE = 0.28
 _MAX_STRETCH = 2
 """How many times longer the axis may get to show a node's return. A very late one would squeeze the VMs' bars."""
@@ -218,6 +219,9 @@ class _IncidentDrawing(MarkDrawing):
         for row in self._rows:
             recovered_ns = self._recovered_ns(row)
             if recovered_ns is not None and recovered_ns <= last_ns:
+                # A caption begins after the present if the bar up to it is too short.
+                if recovered_ns < self._now_ns < recovered_ns + _SHORT_BAR_SHARE * (last_ns - start_ns):
+                    recovered_ns = self._now_ns
                 share = (self._measure(row.ending, False) + 2 * _PADDING + 2) / (right - left)
                 length_ns = max(length_ns, (recovered_ns - start_ns) / (1 - min(share, _MAX_SHARE_AFTER)))
         return NightScale(start_ns, start_ns + round(length_ns), left, right)
@@ -368,9 +372,14 @@ class _IncidentDrawing(MarkDrawing):
         if recovered_ns is None or not row.ending or (recovered_ns > self._now_ns and not row.coming):
             return
         x = self._scale.x(recovered_ns) + _PADDING
-        room = self._scale.right - x
         text = one_line(row.ending)
-        if self._measure(text, False) > room:
+        width = self._measure(text, False)
+        after_now = self._scale.x(self._now_ns) + _PADDING
+        crosses_now = x < after_now < x + width + 2 * _PADDING
+        if crosses_now and after_now + width <= self._scale.right:
+            x = after_now
+        room = self._scale.right - x
+        if width > room:
             text = self._elided(text, room)
         if self._measure(text, False) <= room:
             self._write(x, y, text, "muted" if row.coming else "text")

@@ -13,7 +13,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.cards.layout import CardsLayout
-from hvgui.gui.cards.picture import ClusterPicture, NodeCard, VmTile
+from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard, VmTile
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
@@ -49,6 +49,10 @@ class Outlook:
     nodes: Mapping[NodeId, NodeMark] = field(default_factory=dict)
     troubles: Mapping[VmId, tuple[str, str]] = field(default_factory=dict)
     """The state and tone of VMs that will suffer. The tone is `warning` or `bad`."""
+    headings: Mapping[NodeId, str] = field(default_factory=dict)
+    """Groups the cards under these headings, in place of their sites and racks."""
+    new_card: NodeCard | None = None
+    """A server that the lab doesn't have yet."""
 
 
 class JobPicture(PictureArea):
@@ -133,6 +137,10 @@ class JobPicture(PictureArea):
         for group in picture.groups:
             cards = tuple(self._marked_card(card, has_troubles=card.node in troubled_nodes) for card in group.cards)
             groups.append(replace(group, cards=cards))
+        if self.outlook.headings:
+            groups = _regrouped(groups, self.outlook.headings)
+        if self.outlook.new_card is not None:
+            groups.append(CardGroup("", (self.outlook.new_card,)))
         return replace(picture, groups=tuple(groups), keeps_one_row=True)
 
     def _marked_card(self, card: NodeCard, *, has_troubles: bool) -> NodeCard:
@@ -156,6 +164,15 @@ class JobPicture(PictureArea):
             self.vm_opened.emit(ref.vm)
         elif ref.kind is Kind.TASK and ref.task in tasks:
             self.vm_opened.emit(tasks[ref.task].vm)
+
+
+def _regrouped(groups: list[CardGroup], headings: Mapping[NodeId, str]) -> list[CardGroup]:
+    cards_by_heading: dict[str, list[NodeCard]] = {}
+    for group in groups:
+        for card in group.cards:
+            heading = headings.get(NodeId(card.node), "")
+            cards_by_heading.setdefault(heading, []).append(card)
+    return [CardGroup(heading, tuple(cards)) for heading, cards in cards_by_heading.items()]
 
 
 class _JobCards(CardsView):

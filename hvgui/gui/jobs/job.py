@@ -65,6 +65,8 @@ class Job(QObject, Generic[D]):
     """Whether hvgui can carry out some jobs of this kind on a real cluster."""
     keeps_sent_forecast: ClassVar[bool] = True
     """Whether the forecast stays as it was when the job was sent, so that the result can be compared with it."""
+    ends_without_bytes_left: ClassVar[bool] = True
+    """False if it can be done although `bytes_left` hasn't reached 0."""
 
     changed = Signal()
     """Emitted when anything that a dialog shows may have changed."""
@@ -303,7 +305,7 @@ class Job(QObject, Generic[D]):
         self.ended_ns = None
         if phase.is_over:
             self.ended_ns = max(self.ends_ns(), default=0) or self.bridge.time_ns
-        if phase is JobPhase.DONE and self.bytes_left.has_readings:
+        if phase is JobPhase.DONE and self.bytes_left.has_readings and self.ends_without_bytes_left:
             self.bytes_left.add(in_seconds(self.ended_ns or 0), 0.0)
         self.phase = phase
         self.phase_changed.emit()

@@ -13,12 +13,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.snapshots import checkpoint_bytes
 from hvgui.cluster.records.storage import Slot
+from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS, DriveState
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.metrics import Column, MetricsSample, MigrationProgress
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.pool_health import copy_progress, repair_progress
+from hvgui.cluster.rules.pool_health import copy_progress, repair_progress, unprotected_bytes
 from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
@@ -69,11 +70,16 @@ class PoolBytesLeft(msgspec.Struct, frozen=True):
     """What the pool has yet to copy for its repairs or its rebalance. A question has no other metric beside it."""
 
 
-Metric = tuple[str, int] | DiskMetric | BytesLeft | CheckpointBytes | PoolBytesLeft
+class UnprotectedBytes(msgspec.Struct, frozen=True):
+    """The pool's data that lacks a copy after drives have failed. A question has no other metric beside it."""
+
+
+Metric = UnprotectedBytes | tuple[str, int] | DiskMetric | BytesLeft | CheckpointBytes | PoolBytesLeft
 """A tuple is the name of a column of `MetricsSample` and a row of it, such as `("vm_memory_bytes", vm.id)`."""
 
 MAX_WORK_SECONDS = 6.0
 """Processor time after which a preview returns its partial result."""
+_REBUILD_STEP_SECONDS = 30.0
 _MAX_POINTS = 600
 """A longer preview keeps every second point, then every fourth, because a sample costs more than the simulation."""
 
@@ -193,8 +199,8 @@ class _Recording(Recorder):
     def _value(self, world: World, sample: MetricsSample, metric: Metric) -> float:
         if isinstance(metric, BytesLeft):
             return self._bytes_left(world)
-        if isinstance(metric, PoolBytesLeft):
-            return copy_progress(world.cluster.pool, world.now_ns).left_bytes
+        if isinstance(metric, PoolBytesLeft | UnprotectedBytes):
+            raise TypeError("a metric of the pool must be the only one of its question")
         if isinstance(metric, CheckpointBytes):
             return metric.value_in(world.cluster)
         if isinstance(metric, DiskMetric):
@@ -222,6 +228,8 @@ def preview(
         return _preview_of_emptying(fork, question.requests, pause, clock)
     if question.metrics == (PoolBytesLeft(),):
         return _preview_of_pool(fork, question, pause, clock)
+    if question.metrics == (UnprotectedBytes(),):
+        return _preview_of_rebuild(fork, question, pause, clock)
     trial = _Trial(fork, question, pause, clock)
     before = fork.cluster.fork() if question.assesses else None
     snapshots = None
@@ -264,6 +272,36 @@ def _preview_of_pool(
         seconds.append(duration_seconds)
         values.append(0.0)
     return Preview(trial.asked_ns, (), np.array(seconds), {PoolBytesLeft(): np.array(values)}, duration_seconds)
+
+
+def _preview_of_rebuild(
+    fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
+) -> Preview:
+    """Simulate until failed drives are back or retired, and `min_seconds` have passed. The repair keeps its speed."""
+    trial = _Trial(fork, msgspec.structs.replace(question, metrics=()), pause, clock)
+    refusals = trial.carry_out()
+    if refusals is not None:
+        return Preview(trial.asked_ns, refusals, np.zeros(0), {})
+    seconds = [0.0]
+    values = [unprotected_bytes(fork.cluster.pool, fork.now_ns)]
+    is_waiting = True
+    # The first second gives the repairs their speed.
+    for until_seconds in np.arange(1.0, question.min_seconds + 2 * RETIRED_AFTER_SECONDS, _REBUILD_STEP_SECONDS):
+        trial.record_until(float(until_seconds))
+        pool = fork.cluster.pool
+        seconds.append(in_seconds(fork.now_ns - trial.asked_ns))
+        values.append(unprotected_bytes(pool, fork.now_ns))
+        has_failed_drive = any(drive.state is DriveState.FAILED for drive in pool.drives)
+        is_waiting = has_failed_drive or seconds[-1] < question.min_seconds
+        if not is_waiting:
+            break
+    left_seconds = repair_progress(fork.cluster.pool, fork.now_ns).seconds_left
+    duration_seconds = None
+    if not is_waiting and math.isfinite(left_seconds):
+        duration_seconds = seconds[-1] + left_seconds
+        seconds.append(duration_seconds)
+        values.append(0.0)
+    return Preview(trial.asked_ns, (), np.array(seconds), {UnprotectedBytes(): np.array(values)}, duration_seconds)
 
 
 def _empties_nodes(requests: tuple[Request, ...]) -> bool:

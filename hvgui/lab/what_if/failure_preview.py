@@ -181,6 +181,8 @@ def _with_rebuild(brief: Brief, trial: FailureTrial, failure: Request, pause: Ca
     if not outcome.has_room_for_repair:
         return extended(brief, [Remark(Rating.WARNING, repair_text(outcome))])
     outcome = with_repair(outcome, trial.world, trial.began_ns, pause)
+    if brief.rating is Rating.GOOD:
+        return replace(brief, sentence=f"{brief.sentence} {repair_text(outcome)}")
     return extended(brief, [Remark(Rating.IN_PROGRESS, repair_text(outcome))])
 
 

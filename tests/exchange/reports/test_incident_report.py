@@ -89,6 +89,15 @@ def test_nothing_is_drawn_after_the_present() -> None:
     assert color_at(crash(), "DC03", 500, now_seconds=485) == ""
 
 
+@pytest.mark.parametrize("now_seconds", range(310, 480, 20))
+def test_no_ending_lies_across_the_present(now_seconds: int) -> None:
+    chart = chart_of(crash(), now_seconds=now_seconds)
+    now_x = chart.scale.x(after_crash(now_seconds))
+    ending = rows_of(crash())["DC03"].ending
+    caption = next(mark for mark in chart.marks if isinstance(mark, ChartCaption) and mark.text == ending)
+    assert not caption.left < now_x < caption.left + caption.width
+
+
 def test_time_before_an_outage_is_hatched_when_its_beginning_was_missed() -> None:
     assert color_at(replace(crash(), began_earlier=True), "DC03", -9) == "hatching"
 

@@ -11,13 +11,14 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.failures import faults
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref
 from hvgui.requests.nodes.failures import CrashNode
+from pool_labs import pool_record
 from small_cluster import MIGRATION, small_record, small_vm
 from user_actions import cluster_of, press, run_command, select_object, visible_widget
 
@@ -132,6 +133,9 @@ def test_partition_is_made_by_mouse_and_keyboard_and_restored_by_network(qtbot, 
     press(qtbot, dialog)
     _run_to_end(qtbot, app, dialog)
     assert cluster.vms[VmId(0)].owner != NodeId(0)
+    groups = dialog.graphs.picture.cards.placed.picture.groups
+    assert {group.title: [card.node for card in group.cards] for group in groups} == {"Side A": [1, 2], "Side B": [0]}
+    assert dialog.form.hint.text() == "Side A: NODE2 and NODE3\nSide B: NODE1"
     dialog.reject()
     select_object(app, Ref(Kind.NETWORK, MIGRATION))
     run_command(app, "failure.restore")
@@ -140,6 +144,85 @@ def test_partition_is_made_by_mouse_and_keyboard_and_restored_by_network(qtbot, 
     select_object(app, Ref(Kind.NETWORKS))
     run_command(app, "failure.restore")
     qtbot.waitUntil(lambda: "Nothing has failed here" in app.window.registry.actions["failure.restore"].toolTip())
+
+
+@pytest.mark.thorough
+def test_node_that_is_down_says_so_on_its_side(qtbot, furnished):
+    app = furnished(_record())
+    app.bridge.submit(CrashNode(NodeId(2)))
+    app.session.skip_to(400 * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns == 400 * NANOSECONDS)
+    select_object(app, Ref(Kind.NETWORKS))
+    assert _cards(open_failure(app))["NODE3"].state == "Side B, down"
+
+
+@pytest.mark.thorough
+def test_result_keeps_the_overload_that_was_forecast(qtbot, furnished):
+    gigabytes = small_record().nodes[0].memory_for_vms_bytes // GIB
+    vms = (small_vm(0, owner=0, gigabytes=gigabytes - 4), small_vm(1, owner=1, gigabytes=4))
+    app = furnished(small_record(vms=vms, profile=PROFILES["2022"]))
+    select_object(app, node_ref(1))
+    dialog = open_failure(app)
+    assert "low on memory" in forecast_text(qtbot, dialog)
+    assert _cards(dialog)["NODE1"].state == "Overloaded"
+    press(qtbot, dialog)
+    _run_to_end(qtbot, app, dialog)
+    assert "NODE1 is low on memory" in dialog.answer.text
+    assert _cards(dialog)["NODE1"].state == "Overloaded"
+
+
+def _open_on_drive(qtbot, furnished):
+    app = furnished(pool_record(4, vms=4))
+    drives = [drive_ref(drive.key) for drive in cluster_of(app).pool.drives if not drive.is_cache]
+    select_object(app, drives[0])
+    dialog = open_failure(app)
+    forecast_text(qtbot, dialog)
+    dialog.graphs.drives.choose(drives[1])
+    assert dialog.job.draft.subject == (drives[1],)
+    return app, dialog
+
+
+def _repair_curve(qtbot, dialog):
+    if not dialog.job.phase.is_over:
+        qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
+    dialog.redraw()
+    return dialog.graphs.repair_graph.chart.curves[0]
+
+
+@pytest.mark.thorough
+def test_drive_failure_shows_the_pool_and_follows_its_repair(qtbot, furnished):
+    app, dialog = _open_on_drive(qtbot, furnished)
+    assert "has room to rebuild the drive" in forecast_text(qtbot, dialog)
+    assert dialog.answer.brief.rating is Rating.GOOD
+    crossed_out = [slot.ref for card in dialog.graphs.drives.cards for slot in card.slots if slot.tone == "bad"]
+    assert tuple(crossed_out) == dialog.job.draft.subject
+    assert not dialog.graphs.picture.isVisible()
+    times, values = _repair_curve(qtbot, dialog).forecast
+    assert values[0] == pytest.approx(values[-2], rel=0.05), "all of it lacks a copy while the pool waits"
+    assert values[-1] == 0 < values[0]
+
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: "The pool waits another" in dialog.brief().sentence)
+    assert dialog.job.phase is JobPhase.RUNNING
+    dialog.job.skip_ahead()
+    _run_to_end(qtbot, app, dialog)
+    assert dialog.answer.brief.sentence.endswith("The pool has rebuilt the data on its other drives.")
+    assert dialog.answer.brief.rating is Rating.GOOD
+    measured_times, measured = _repair_curve(qtbot, dialog).measured
+    assert (measured.max(), measured[-1]) == (pytest.approx(values[0], rel=0.05), 0)
+    assert measured_times[-1] == pytest.approx(times[-1], rel=0.2)
+
+
+@pytest.mark.thorough
+def test_drive_that_comes_back_in_time_is_not_rebuilt(qtbot, furnished):
+    app, dialog = _open_on_drive(qtbot, furnished)
+    dialog.form.back_after.value = 120.0
+    forecast_text(qtbot, dialog)
+    times, _ = _repair_curve(qtbot, dialog).forecast
+    assert 120 < times[-1] - times[0] < 900
+    press(qtbot, dialog)
+    _run_to_end(qtbot, app, dialog)
+    assert dialog.answer.brief.sentence.endswith("The pool is up to date again.")
 
 
 @pytest.mark.thorough

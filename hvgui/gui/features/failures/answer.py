@@ -8,7 +8,7 @@ from hvgui.cluster.results.brief import Brief, Remark, extended
 from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.results.rating import Rating, worst_rating
-from hvgui.cluster.values.units import in_seconds
+from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.features.failures.faults import HEARTBEATS, RANDOM
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.failures.random_failures import band_text
@@ -52,7 +52,7 @@ def outage_answer(job: FailureJob) -> Brief:
     elif job.draft.fault is HEARTBEATS and job.phase.is_active:
         sentence = tr("{name} loses heartbeats. No VM has been interrupted so far.", name=job.draft.name)
     elif job.phase.is_active:
-        sentence = tr("{name} has failed. No VM has been interrupted so far.", name=job.draft.name)
+        sentence = tr("The failure of {name} has interrupted no VM so far.", name=job.draft.name)
     elif job.draft.name:
         sentence = tr("The failure of {name} has interrupted no VM.", name=job.draft.name)
     else:
@@ -60,9 +60,33 @@ def outage_answer(job: FailureJob) -> Brief:
     if job.phase.is_active:
         return Brief(sentence, Rating.IN_PROGRESS)
     rating = _rating_of(job.account)
-    if job.repairs():
+    was_forecast_good = job.trial is not None and job.trial.brief.rating is Rating.GOOD
+    if job.repairs() and not was_forecast_good and not job.draft.drives:
         rating = worst_rating(rating, Rating.WARNING)  # VMs that run may lack their network, or their redundancy.
     return Brief(sentence, rating)
+
+
+def with_pool_repair(brief: Brief, job: FailureJob) -> Brief:
+    """Return the answer after a drive's failure with what the pool does about it."""
+    if not job.draft.drives or job.phase in (JobPhase.SENT, JobPhase.FAILED, JobPhase.CANCELED):
+        return brief
+    rating = brief.rating
+    size = format_bytes(job.unprotected_bytes)
+    if job.retirement_ns is not None:
+        wait = format_time_left(in_seconds(job.retirement_ns - job.bridge.time_ns))
+        state = tr("The pool waits another {wait} before it rebuilds {size}.", wait=wait, size=size)
+    elif job.repair.bytes_per_second:
+        state = tr("The pool has {size} left to copy.", size=size)
+    elif job.phase.is_active:
+        return brief
+    elif job.unprotected_bytes:
+        state = tr("The pool can't rebuild {size} now.", size=size)
+        rating = worst_rating(rating, Rating.WARNING)
+    elif job.repairs():
+        state = tr("The pool has rebuilt the data on its other drives.")
+    else:
+        state = tr("The pool is up to date again.")
+    return replace(brief, sentence=f"{brief.sentence} {state}", rating=rating)
 
 
 def time_left_text(job: FailureJob) -> str:

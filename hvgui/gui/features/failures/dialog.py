@@ -9,14 +9,15 @@ from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QApplication
 
-from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.brief import Brief, Remark, extended
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.layout import large_cards_width
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.features.failures.answer import forecast_answer, outage_answer, time_left_text
+from hvgui.gui.features.failures.answer import forecast_answer, outage_answer, time_left_text, with_pool_repair
 from hvgui.gui.features.failures.draft import FailureDraft
-from hvgui.gui.features.failures.faults import POWER, RANDOM, preselected
+from hvgui.gui.features.failures.faults import DRIVE, POWER, RANDOM, preselected
 from hvgui.gui.features.failures.form import FailureForm
 from hvgui.gui.features.failures.graphs import FailureGraphs
 from hvgui.gui.features.failures.job import FailureJob
@@ -25,7 +26,7 @@ from hvgui.gui.jobs.button_states import ButtonStates
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import link_button
 
@@ -77,6 +78,7 @@ class FailureDialog(JobDialog[FailureJob]):
         self.account_link.hide()
         graphs.picture.node_clicked.connect(self._on_node_clicked)
         graphs.picture.vm_opened.connect(self._reveal_vm)
+        graphs.drive_clicked.connect(self._on_drive_clicked)
         graphs.chart.opened.connect(context.window.reveal)
         # At once, so that Enter can't press a button that is about to say "anyway".
         job.trial_query.answered.connect(self.redraw)
@@ -97,7 +99,8 @@ class FailureDialog(JobDialog[FailureJob]):
         basis = (job.began_ns, self.bridge.account.revision(), job.phase, job.cluster.chaos, job.repairs())
         if self._outage_answer is None or self._outage_answer[0] != basis:
             self._outage_answer = (basis, outage_answer(job))
-        return replace(self._outage_answer[1], outcome=time_left_text(job))
+        brief = replace(with_pool_repair(self._outage_answer[1], job), outcome=time_left_text(job))
+        return extended(brief, [Remark(Rating.WARNING, overload.sentence) for overload in job.lasting_overloads()])
 
     def draw(self) -> None:
         self.graphs.draw()
@@ -119,7 +122,7 @@ class FailureDialog(JobDialog[FailureJob]):
     def show_phase(self) -> None:
         """Hide the form of a job that was made from a task, because its fields aren't what was asked for."""
         super().show_phase()
-        self.form.hint.setVisible(self.job.phase is JobPhase.DRAFTING)
+        self.form.refresh()
         self.form_area.setVisible(self.job.phase is JobPhase.DRAFTING or bool(self.job.draft.failures))
 
     def reset_form(self, *, was_done: bool) -> None:
@@ -138,6 +141,10 @@ class FailureDialog(JobDialog[FailureJob]):
         if self.job.phase is JobPhase.DRAFTING:
             adds = bool(QApplication.keyboardModifiers() & Qt.KeyboardModifier.ControlModifier)
             self.form.choose_node(node, adds=adds)
+
+    def _on_drive_clicked(self, drive: Ref) -> None:
+        if self.job.phase is JobPhase.DRAFTING:
+            self.form.choose(DRIVE, (drive,))
 
     def _reveal_vm(self, vm: VmId) -> None:
         self.context.window.reveal(vm_ref(vm))

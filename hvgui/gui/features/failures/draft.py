@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.features.failures.faults import HEARTBEATS, POWER, RANDOM, Fault, Subject
+from hvgui.gui.features.failures.faults import DRIVE, HEARTBEATS, POWER, RANDOM, Fault, Subject
 from hvgui.gui.jobs.draft import Draft
+from hvgui.gui.model.objects import Kind
 from hvgui.requests.core.request import Request
 
 SIDE_LETTERS = "ABCD"
@@ -26,6 +28,13 @@ class FailureDraft(Draft):
     back_after_seconds: float | None = None
     meaning: str = ""
     """A sentence on the odds of a fault that strikes at random."""
+
+    @property
+    def drives(self) -> tuple[DriveKey, ...]:
+        """The drives that fail, if nothing else does."""
+        if self.fault is not DRIVE or any(ref.kind is not Kind.DRIVE for ref in self.subject):
+            return ()
+        return tuple(ref.drive for ref in self.subject)
 
     @property
     def is_lasting(self) -> bool:

@@ -35,6 +35,14 @@ _RETURNS_SECONDS = (30.0, 120.0, 600.0, 3_600.0)
 _WITHOUT_RETURN = (faults.HANG, faults.SERVICE, faults.RANDOM)
 """These end by themselves."""
 _CLICKABLE = (faults.POWER, faults.HANG, faults.SERVICE, faults.PLACE, faults.LINK, faults.PATH, faults.DRIVE)
+_HINTS = {
+    **dict.fromkeys(_CLICKABLE, "Or click a node in the picture."),
+    faults.POWER: "Or click a node in the picture. With Ctrl, several fail together.",
+    faults.HANG: "The node and its VMs keep running, until Windows restarts the node.",
+    faults.SERVICE: "The node keeps running, and the service restarts by itself.",
+    faults.DRIVE: "Or click a drive in the picture.",
+    faults.PARTITION: "Click a node in the picture to change its side, or select it with Page Down and press Space.",
+}
 _NO_SUBJECT: dict[Subject, str] = {(): "–"}
 _MIN_LIST_LETTERS = 8
 _HALF = 0.5
@@ -244,22 +252,15 @@ class FailureForm(FormPage):
         return self.fault is faults.PARTITION
 
     def _hint(self) -> str:
+        """Once the failure is sent, only the sides of a partition remain."""
+        lines = []
         if self.fault is faults.PARTITION:
-            lines = []
             for letter, nodes in zip(SIDE_LETTERS, self._nodes_by_side(), strict=False):
                 names = list_names([self.cluster.nodes[node].name for node in nodes]) or tr("No node")
                 lines.append(tr("Side {side}: {nodes}", side=letter, nodes=names))
-            how = tr("Click a node in the picture to change its side, or select it with Page Down and press Space.")
-            return "\n".join((*lines, "", how))
-        if self.fault is faults.HANG:
-            return tr("The node and its VMs keep running, until Windows restarts the node.")
-        if self.fault is faults.SERVICE:
-            return tr("The node keeps running, and the service restarts by itself.")
-        if self.fault is faults.POWER:
-            return tr("Or click a node in the picture. With Ctrl, several fail together.")
-        if self.fault in _CLICKABLE:
-            return tr("Or click a node in the picture.")
-        return ""
+        if self.isEnabled() and self.fault in _HINTS:
+            lines += ["", tr(_HINTS[self.fault])]
+        return "\n".join(lines).strip()
 
     # The draft
 

@@ -5,20 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from msgspec.structs import replace
-from PySide6.QtCore import QSize, Qt
-from PySide6.QtGui import QPainter, QRegion
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtGui import QPainter, QRegion, QResizeEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.failure_preview import FailurePreview
-from hvgui.cluster.results.incident import (
-    IncidentAccount,
-    IncidentKind,
-    IncidentPart,
-    IncidentPartKind,
-    SpanState,
-    StateSpan,
-)
+from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, SpanState, StateSpan
 from hvgui.cluster.results.incident_text import duration_text
 from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST
 from hvgui.cluster.values.calendar import Calendar
@@ -30,9 +23,13 @@ from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
 from hvgui.gui.features.failures import faults
 from hvgui.gui.features.failures.draft import SIDE_LETTERS, FailureDraft
 from hvgui.gui.features.failures.job import FailureJob, merged_outages
+from hvgui.gui.features.failures.pool_repair import marked_drives, repair_view
 from hvgui.gui.graphs.incident_chart import IncidentChartView
+from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.space.drive_cards import DriveCards
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import spring, vbox
 from hvgui.gui.widgets.graph_dialog import PictureArea
@@ -77,6 +74,8 @@ class _OutageChart(IncidentChartView):
     """The chart of the VMs' outages. It can also show the account of a trial, which lies ahead."""
 
     is_forecast = False
+    coming_partition: StateSpan | None = None
+    """The rest of a partition that the user has made. The forecast of the recovery only knows nodes and VMs."""
     _is_faded = False
 
     def set_faded(self, *, is_faded: bool) -> None:
@@ -96,11 +95,20 @@ class _OutageChart(IncidentChartView):
             rows.append(IncidentRow("all vms", tr("All VMs"), tr("No VM stops."), ending=tr("Keep running")))
         if self.is_forecast:
             return [row._replace(coming=row.spans, is_foreseen=True) for row in rows]
+        for number, row in enumerate(rows):
+            is_partitioned = row.down_label and row.spans[-1].ended_ns is None
+            if is_partitioned and self.coming_partition is not None:
+                rows[number] = row._replace(coming=(self.coming_partition,))
         return rows
 
 
 class FailureGraphs(QWidget):
-    """The cluster's picture above the chart of outages. Each part scrolls by itself."""
+    """The cluster's picture above the chart of outages. Each part scrolls by itself.
+
+    The failure of drives shows the pool instead, and the graph of its repair unless VMs stop.
+    """
+
+    drive_clicked = Signal(object)
 
     def __init__(self, job: FailureJob, view: ClusterView) -> None:
         super().__init__()
@@ -110,9 +118,16 @@ class FailureGraphs(QWidget):
         holder = QWidget()
         self.chart = _OutageChart(holder)
         holder.setLayout(vbox(self.chart, spring(), margins=0, spacing=0))
-        chart_area = PictureArea(holder)
-        chart_area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self.setLayout(vbox((self.picture, 5), (chart_area, 6), margins=0, spacing=8))
+        self._chart_area = PictureArea(holder)
+        self._chart_area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.drives = DriveCards()
+        self.drives.chosen.connect(self._on_chosen_in_pool)
+        self._drives_area = PictureArea(self.drives)
+        self._drives_area.hide()
+        self.repair_graph: JobGraph | None = None
+        """It's made when it's first needed, because a graph takes long to build."""
+        self._column = vbox((self.picture, 5), self._drives_area, (self._chart_area, 6), margins=0, spacing=8)
+        self.setLayout(self._column)
         self._trial_account: tuple[FailurePreview, IncidentAccount] | None = None
 
     def minimumSizeHint(self) -> QSize:
@@ -121,18 +136,38 @@ class FailureGraphs(QWidget):
 
     def draw(self) -> None:
         """Show the job as it is now."""
-        job = self._job
-        if job.phase is JobPhase.DRAFTING:
+        if self._job.phase is JobPhase.DRAFTING:
             self._draw_draft()
-            return
+        else:
+            self._draw_outage()
+        self._draw_pool()
+        self._share_height()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        self._share_height()
+
+    def _share_height(self) -> None:
+        """Let the picture give way to the chart's last rows and its legend."""
+        self._drives_area.setFixedHeight(min(self.drives.height(), self.height() // 2))
+        room = self.height() - self.picture.minimumSizeHint().height() - self._column.spacing()
+        if self._job.draft.drives:
+            room = 0
+        self._chart_area.setMinimumHeight(max(0, min(self.chart.height(), room)))
+
+    def _draw_outage(self) -> None:
+        job = self._job
         began_ns = job.began_ns or 0
-        self.picture.show_outlook(Outlook(arrivals=self._arrivals()))
+        overloaded = [statement.node for statement in job.lasting_overloads() if statement.node is not None]
+        marks = dict.fromkeys(overloaded, _overloaded_mark())
+        self.picture.show_outlook(Outlook(arrivals=self._arrivals(), nodes=marks, headings=self._side_headings()))
         if job.trial is not None and self._is_trial_ahead(job.trial):
             self._show_trial(job.trial, job.bridge.time_ns - began_ns)
             return
         self.chart.is_forecast = False
         self.chart.set_faded(is_faded=False)
-        account = job.account or _without_outage(job.draft, began_ns, is_restored=not job.repairs())
+        account = job.account or _without_outage(began_ns)
+        self.chart.coming_partition = self._coming_partition()
         self.chart.show_forecast(job.recovery.forecast)
         self.chart.show_incident(account, job.bridge.time_ns, _clock_since(min(began_ns, account.began_ns)))
 
@@ -149,6 +184,33 @@ class FailureGraphs(QWidget):
         # The rows of another draft must not be read as an answer.
         self.chart.set_faded(is_faded=trial is None)
 
+    # The pool
+
+    def _draw_pool(self) -> None:
+        job = self._job
+        shows_pool = bool(job.draft.drives)
+        accounts = [job.account] if job.account is not None else []
+        if job.trial is not None:
+            accounts += job.trial.outages
+        stops_vms = any(account.vms or not account.has_all_vms for account in accounts)
+        shows_repair = shows_pool and not stops_vms
+        self.picture.setVisible(not shows_pool)
+        self._drives_area.setVisible(shows_pool)
+        self._chart_area.setVisible(not shows_repair)
+        if shows_pool:
+            self.drives.show_cards(marked_drives(job, self._view))
+        if shows_repair and self.repair_graph is None:
+            self.repair_graph = JobGraph(job, self)
+            self._column.addWidget(self.repair_graph, 1)
+        if self.repair_graph is not None:
+            self.repair_graph.setVisible(shows_repair)
+        if self.repair_graph is not None and shows_repair:
+            self.repair_graph.show_views([repair_view(job)])
+
+    def _on_chosen_in_pool(self, refs: tuple[Ref, ...]) -> None:
+        if refs and refs[0].kind is Kind.DRIVE:
+            self.drive_clicked.emit(refs[0])
+
     # The chart
 
     def _is_trial_ahead(self, trial: FailurePreview) -> bool:
@@ -160,11 +222,18 @@ class FailureGraphs(QWidget):
             return any(outage.vms for outage in trial.outages)
         return not job.recovery.has_answer and job.bridge.time_ns - (job.began_ns or 0) < _TRIAL_SHOWN_NS
 
+    def _coming_partition(self) -> StateSpan | None:
+        job = self._job
+        if not job.draft.sides or job.began_ns is None:
+            return None
+        ended_ns = None
+        if job.draft.back_after_seconds is not None:
+            ended_ns = job.began_ns + nanoseconds(job.draft.back_after_seconds)
+        return StateSpan(SpanState.DOWN, job.began_ns, ended_ns)
+
     def _show_trial(self, trial: FailurePreview, elapsed_ns: int) -> None:
         if self._trial_account is None or self._trial_account[0] is not trial:
-            account = merged_outages(trial.outages) or _without_outage(
-                self._job.draft, trial.asked_ns, is_restored=False
-            )
+            account = merged_outages(trial.outages) or _without_outage(trial.asked_ns)
             if not trial.is_complete:
                 account = replace(account, has_all_vms=False)
             self._trial_account = (trial, account)
@@ -186,6 +255,14 @@ class FailureGraphs(QWidget):
             vm: node_ids[course.node] for vm, course in job.recovery.forecast.vms.items() if course.node in node_ids
         }
 
+    def _side_headings(self) -> dict[NodeId, str]:
+        """Return the side of each node, for as long as a partition lasts."""
+        headings: dict[NodeId, str] = {}
+        if self._job.draft.sides and self._job.repairs():
+            for letter, nodes in zip(SIDE_LETTERS, self._job.draft.sides, strict=False):
+                headings.update(dict.fromkeys(nodes, tr("Side {side}", side=letter)))
+        return headings
+
     def _outlook(self, draft: FailureDraft, trial: FailurePreview | None) -> Outlook:
         marks = self._node_marks(draft, trial)
         if trial is None or draft.fault is faults.RANDOM:
@@ -201,29 +278,29 @@ class FailureGraphs(QWidget):
         if trial is not None:
             lost_nodes = trial.lost_nodes
             state = tr("Leaves") if trial.has_quorum else tr("No quorum")
-            marks.update(dict.fromkeys(trial.overloaded_nodes, NodeMark(tr("Overloaded"), "warning", "alert-triangle")))
+            marks.update(dict.fromkeys(trial.overloaded_nodes, _overloaded_mark()))
             marks.update(dict.fromkeys(lost_nodes, NodeMark(state, "bad", "alert-triangle")))
         if draft.fault in _MARKS and not draft.obstacle:
             state, tone, icon = _MARKS[draft.fault]
             for node in faults.nodes_of(self._view.cluster, draft.subject):
                 if tone == "bad" or node not in lost_nodes:
                     marks[node] = NodeMark(tr(state), tone, icon)
+        nodes_by_id = self._view.cluster.nodes
         for letter, nodes in zip(SIDE_LETTERS, draft.sides, strict=False):
             for node in nodes:
-                if node in lost_nodes:
+                if node in nodes_by_id and not nodes_by_id[node].is_up:
+                    marks[node] = NodeMark(tr("Side {side}, down", side=letter), "bad", "server-off")
+                elif node in lost_nodes:
                     marks[node] = NodeMark(tr("Side {side}, stops", side=letter), "bad", "arrows-split-2")
                 else:
                     marks[node] = NodeMark(tr("Side {side}", side=letter), "accent", "arrows-split-2")
         return marks
 
 
-def _without_outage(draft: FailureDraft, began_ns: int, *, is_restored: bool) -> IncidentAccount:
+def _overloaded_mark() -> NodeMark:
+    return NodeMark(tr("Overloaded"), "warning", "alert-triangle")
+
+
+def _without_outage(began_ns: int) -> IncidentAccount:
     """Return an account for a failure that the lab doesn't count as an outage, so that the chart isn't blank."""
-    account = IncidentAccount(key="no outage", kind=IncidentKind.OUTAGE, began_ns=began_ns, ended_ns=None)
-    if draft.fault is not faults.DRIVE or is_restored:
-        return account
-    ended_ns = None
-    if draft.back_after_seconds is not None:
-        ended_ns = began_ns + nanoseconds(draft.back_after_seconds)
-    spans = (StateSpan(SpanState.DOWN, began_ns, ended_ns),)
-    return replace(account, parts=(IncidentPart(kind=IncidentPartKind.STORAGE, name=draft.name, spans=spans),))
+    return IncidentAccount(key="no outage", kind=IncidentKind.OUTAGE, began_ns=began_ns, ended_ns=None)

@@ -6,16 +6,20 @@ since, and comes from the lab's record of incidents.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Self
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS, DriveState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.failure_preview import FailurePreview
 from hvgui.cluster.results.incident import IncidentAccount, StateSpan
 from hvgui.cluster.results.incident_text import incident_title
+from hvgui.cluster.rules.pool_health import RepairProgress, present_outage, repair_progress, unprotected_bytes
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.exchange.reports.incident_chart import is_growing
@@ -25,19 +29,24 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.recovery_query import RecoveryQuery
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import PreviewQuestion, UnprotectedBytes
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.repairs import repair_of
 from hvgui.requests.network.cluster_networks import SetHeartbeatLoss
 from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.verdicts.node_statements import node_statements
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Frame
 
 _DEBOUNCE_MS = 100
 _RENEW_MS = 3_000
 _STALE_NS = 10 * NANOSECONDS
+_OVERLOADS = (Aspect.MEMORY, Aspect.PROCESSORS)
 _MAX_OUTAGES = 5
 """Random failures cause many outages, of which only the latest are shown. The page What happened has them all."""
 
@@ -50,6 +59,7 @@ class FailureJob(Job[FailureDraft]):
     send_text = "&Simulate failure"
     cancel_text = "Res&tore now"
     again_text = "&Another failure"
+    ends_without_bytes_left = False
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
@@ -100,6 +110,8 @@ class FailureJob(Job[FailureDraft]):
         return ""
 
     def has_task(self, task: Task | Operation) -> bool:
+        if isinstance(task, Operation) and task.request == "repair-volume" and self.draft.drives and self.parts:
+            return (self.began_ns or 0) <= task.asked_ns <= (self.ended_ns or task.asked_ns)
         if not isinstance(task, Task) or task.kind is not TaskKind.FAILOVER or self.account is None:
             return False
         if task.asked_ns < self.account.began_ns or task.asked_ns > (self.account.ended_ns or task.asked_ns):
@@ -108,8 +120,14 @@ class FailureJob(Job[FailureDraft]):
 
     # The forecast of the draft
 
-    def question(self) -> None:
-        """Ask for no preview, because the forecast of a failure is `trial`."""
+    def question(self) -> PreviewQuestion | None:
+        """Only ask about the repair after a drive's failure. The forecast of everything else is `trial`."""
+        if not self.draft.drives or not self.draft.requests or self.phase.is_over:
+            return None
+        if self.phase is not JobPhase.DRAFTING:
+            return PreviewQuestion((), (UnprotectedBytes(),), min_seconds=0.0)
+        wait_seconds = self.draft.back_after_seconds or 0.0
+        return PreviewQuestion(self.draft.requests, (UnprotectedBytes(),), min_seconds=wait_seconds)
 
     def set_draft(self, draft: FailureDraft) -> None:
         if self.phase is JobPhase.DRAFTING and draft.requests != self.draft.requests:
@@ -128,6 +146,7 @@ class FailureJob(Job[FailureDraft]):
         return self.phase is JobPhase.DRAFTING and self.wants_forecasts and bool(self.draft.requests)
 
     def ask_for_forecasts(self) -> None:
+        super().ask_for_forecasts()
         self.trial_query.watch(is_wanted=self._wants_trial)
         is_stale = abs(self.bridge.time_ns - self.trial_query.asked_ns) > _STALE_NS
         if self._wants_trial and is_stale and not self.trial_query.is_busy:
@@ -216,14 +235,14 @@ class FailureJob(Job[FailureDraft]):
             return bool(self.repairs()) or self.bridge.time_ns <= (self.began_ns or 0)
         if not self.backend.is_simulated:
             return self.account is not None and is_growing(self.account)
-        if self._recovery_end_ns is None:
+        if self._recovery_end_ns is None or self._is_pool_repairing:
             return True
         return self.bridge.time_ns < max(self._trial_end_ns, self._recovery_end_ns)
 
     def forecast_end_ns(self) -> int | None:
         if self.phase is JobPhase.DRAFTING or (self.draft.is_lasting and self.draft.back_after_seconds is None):
             return None
-        end_ns = max(self._trial_end_ns, self._recovery_end_ns or 0)
+        end_ns = max(self._trial_end_ns, self._recovery_end_ns or 0, self._repair_end_ns())
         if end_ns <= self.bridge.time_ns:
             return None
         return end_ns
@@ -235,6 +254,65 @@ class FailureJob(Job[FailureDraft]):
         self._read_account()
         if self.account is None:
             self.on_undo()
+
+    def lasting_overloads(self) -> list[Statement]:
+        """Return the overloads that the forecast has warned of, as far as the nodes have them after the end."""
+        if self.trial is None or self.phase is not JobPhase.DONE:
+            return []
+        cluster = self.cluster
+        shares = {} if self.bridge.latest is None else cpu_shares(self.bridge.latest)
+        overloads = []
+        for node in self.trial.overloaded_nodes:
+            if node in cluster.nodes:
+                statements = node_statements(cluster, cluster.nodes[node], shares)
+                overloads += [statement for statement in statements if statement.aspect in _OVERLOADS]
+        return overloads
+
+    # The pool's repair after a drive's failure
+
+    @property
+    def repair(self) -> RepairProgress:
+        """How far the pool has got."""
+        return repair_progress(self.cluster.pool, self.bridge.time_ns)
+
+    @property
+    def unprotected_bytes(self) -> float:
+        """The pool's data that lacks a copy."""
+        return unprotected_bytes(self.cluster.pool, self.bridge.time_ns)
+
+    @property
+    def retirement_ns(self) -> int | None:
+        """When the pool stops waiting for the drives. None: it doesn't wait for any."""
+        cluster = self.cluster
+        # A drive isn't given up while its node is away, or while a volume is offline and may need it.
+        if not all(cluster.luns[volume.lun].up for volume in cluster.pool.volumes):
+            return None
+        away = present_outage(cluster).nodes
+        drives = [drive for drive in cluster.pool.drives if drive.key in self.draft.drives and drive.node not in away]
+        failed_ns = [drive.failed_ns or 0 for drive in drives if drive.state is DriveState.FAILED]
+        if not failed_ns:
+            return None
+        return max(failed_ns) + nanoseconds(RETIRED_AFTER_SECONDS)
+
+    @property
+    def _is_pool_repairing(self) -> bool:
+        if not self.draft.drives:
+            return False
+        # The answer to a request can arrive one frame before the changes that it has made.
+        has_just_begun = self.bridge.time_ns <= (self.began_ns or 0)
+        return has_just_begun or self.retirement_ns is not None or bool(self.repair.bytes_per_second)
+
+    def _repair_end_ns(self) -> int:
+        if not self._is_pool_repairing:
+            return 0
+        if self.repair.bytes_per_second and math.isfinite(self.repair.seconds_left):
+            return self.bridge.time_ns + nanoseconds(self.repair.seconds_left)
+        return super().forecast_end_ns() or self.retirement_ns or 0
+
+    def follow(self, frame: Frame) -> None:
+        del frame
+        if self.draft.drives:
+            self.bytes_left.add(self.now_seconds, self.unprotected_bytes)
 
     # Restoring
 
@@ -268,6 +346,7 @@ class FailureJob(Job[FailureDraft]):
         if not self.bridge.pace.playing:
             self.bridge.session.play()
         self.trial = None
+        self.forecast.release()
         self._trial_end_ns = 0
         self._recovery_end_ns = None
         self._is_over = False
