@@ -270,6 +270,14 @@ def data_shares(pool: StoragePool) -> dict[DriveKey, float]:
     return {key: new[key] if key in new else old_share * size / old_raw for key, size in sizes.items()}
 
 
+def drives_of_new_node(pool: StoragePool, node: NodeId) -> tuple[Drive, ...]:
+    """Return the drives that a server brings into the pool: new ones, like those of the first node."""
+    models = pool.drives_of(pool.nodes[0])
+    return tuple(
+        replace(drive, node=node, state=DriveState.OK, failed_ns=None, serial="", warning="") for drive in models
+    )
+
+
 def with_new_drives(pool: StoragePool, drives: Iterable[Drive], now_ns: int) -> StoragePool:
     """Return the pool with empty drives added, and with the rebalance that gives them their share of the data."""
     held = data_shares(pool)

@@ -30,7 +30,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS, Drive, DriveState, StoragePool
 from hvgui.cluster.releases.profiles import DrainedDrives
-from hvgui.cluster.rules.pool_capacity import as_san, has_room_for_repair, with_new_drives
+from hvgui.cluster.rules.pool_capacity import as_san, drives_of_new_node, has_room_for_repair, with_new_drives
 from hvgui.cluster.rules.pool_health import (
     PoolOutage,
     drive_name,
@@ -203,13 +203,7 @@ def _add_new_nodes(world: World) -> None:
     joined = [node for node in world.bringing_drives if cluster.nodes[node].is_up and pool_quorum(cluster).has_quorum]
     for node in joined:
         del world.bringing_drives[node]
-        pool = cluster.pool
-        model_drives = pool.drives_of(pool.nodes[0])
-        new = tuple(
-            replace(drive, node=node, state=DriveState.OK, failed_ns=None, serial="", warning="")
-            for drive in model_drives
-        )
-        add_drives(world, new)
+        add_drives(world, drives_of_new_node(cluster.pool, node))
 
 
 def add_drives(world: World, drives: Sequence[Drive]) -> None:

@@ -86,12 +86,15 @@ def metric_view(
 
 def step_view(job: Job[Any], title: str, before_bytes: float, after_bytes: float) -> GraphView:
     """Return the view of a size that changes once, when the job succeeds."""
-    return GraphView(
-        "step", title, Quantity.BYTES, partial(_step_curves, job, before_bytes, after_bytes), is_measured=False
-    )
+
+    def curves() -> list[Curve]:
+        return [plain_curve(*step_lines(job, before_bytes, after_bytes))]
+
+    return GraphView("step", title, Quantity.BYTES, curves, is_measured=False)
 
 
-def _step_curves(job: Job[Any], before_bytes: float, after_bytes: float) -> list[Curve]:
+def step_lines(job: Job[Any], before_bytes: float, after_bytes: float) -> tuple[Line, Line]:
+    """Return the past and the forecast of a size that changes once, when the job succeeds."""
     now = job.now_seconds
     times = [max(0.0, job.start_seconds - SECONDS_BEFORE), now]
     values = [before_bytes, before_bytes]
@@ -111,7 +114,7 @@ def _step_curves(job: Job[Any], before_bytes: float, after_bytes: float) -> list
             end = max(now, in_seconds(job.expected_end_ns() or 0))
         sizes = [before_bytes, before_bytes, after_bytes, after_bytes]
         forecast = np.array([now, end, end, end + _UNKNOWN_SPAN_SECONDS]), np.array(sizes, dtype=float)
-    return [plain_curve((np.array(times), np.array(values, dtype=float)), forecast)]
+    return (np.array(times), np.array(values, dtype=float)), forecast
 
 
 # Storage

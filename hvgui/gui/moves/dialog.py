@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import Any, TypeVar
 
-from PySide6.QtCore import QSize
-
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
@@ -16,17 +14,16 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.moves.view import MovesView
-from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.graph_dialog import WIDTH_FOR_CARDS
 
 J = TypeVar("J", bound=Job[Any])
-
-_WIDTH = 1200
-"""Four nodes fit side by side."""
 
 
 class MovesDialog(JobDialog[J]):
     """Keeps the selection of the list and of the picture the same, and opens the migration of a VM."""
+
+    min_opening_width = WIDTH_FOR_CARDS
 
     def __init__(self, context: CommandContext, job: J, page: Page, move_list: MoveList, view: MovesView) -> None:
         super().__init__(context, job, page, view)
@@ -40,10 +37,6 @@ class MovesDialog(JobDialog[J]):
         view.picture.vm_opened.connect(self._open_vm)
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self.redraw_soon)
-
-    @property
-    def opening_size(self) -> QSize:
-        return super().opening_size.expandedTo(QSize(round(_WIDTH * text_scale(self)), 0))
 
     def with_guesses(self, brief: Brief) -> Brief:
         """Return an answer whose assumptions list what wasn't read. That goes through all VMs, so it is kept."""

@@ -20,6 +20,8 @@ from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
 from hvgui.gui.widgets.forms.form_page import scrolled
 
 SIZE = QSize(960, 648)
+WIDTH_FOR_CARDS = 1200
+"""In a dialog of this width, the cards of four nodes fit side by side."""
 FORM_WIDTH = 340
 _FORM_MARGIN = 24
 _REDRAW_MS = 100
@@ -42,6 +44,8 @@ class GraphDialog(SecondaryWindow):
 
     A subclass calls `lay_out` with its buttons, and defines `redraw`.
     """
+
+    min_opening_width = 0
 
     def __init__(
         self,
@@ -106,7 +110,8 @@ class GraphDialog(SecondaryWindow):
         """The size that suits the font. Segoe UI and Noto Sans have taller lines than other fonts of their size."""
         scale = text_scale(self)
         extra_per_line = max(0, self.fontMetrics().height() - math.ceil(_LINE_HEIGHT * scale))
-        return SIZE * scale + QSize(0, extra_per_line * _LINES_IN_A_FORM)
+        size = SIZE.expandedTo(QSize(self.min_opening_width, 0))
+        return size * scale + QSize(0, extra_per_line * _LINES_IN_A_FORM)
 
     @property
     def min_form_width(self) -> int:

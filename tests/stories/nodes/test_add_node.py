@@ -16,11 +16,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.commands.availability import verdict
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
@@ -34,7 +36,7 @@ from hvgui.requests.nodes.servers import NewServer, RemoveServer
 from hvgui.requests.vms.settings import SetDvdDrive
 from pool_labs import pool_record
 from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
-from user_actions import label_text, press, reveal, trigger, visible_widget
+from user_actions import label_text, press, reveal, run_command, select_object, trigger, visible_widget
 
 NEW = NodeId(2)
 Furnish = Callable[[ClusterRecord], Application]
@@ -119,7 +121,7 @@ def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnis
     said = _details(dialog, "The server")
     assert said[0] == "New server BIGBOX: 1 × Intel Xeon E5-2650 (16 logical processors), 96 GB."
     assert "Migration (10 Gbit/s)" in said[1]
-    assert dialog.answer.brief.outcome.startswith("BIGBOX will join TEST, which then has 3 nodes.")
+    assert "BIGBOX will join TEST, which then has 3 nodes." in dialog.answer.brief.outcome
     assert "Windows Server 2012 R2 supports up to 64 nodes." in dialog.answer.text
     assert "features that NODE1, NODE2 lack" in dialog.answer.brief.sentence
     assert dialog.buttons.powershell.commands.endswith("Add-ClusterNode -Name 'BIGBOX' -NoStorage")
@@ -181,7 +183,9 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     assert not verdict(BY_ID["node.remove"], app.window.context).enabled
     bridge.submit(EvictNode(NEW))
     qtbot.waitUntil(lambda: not cluster().nodes[NEW].is_member)
-    adding = _open(app)
+    select_object(app, node_ref(NEW))
+    run_command(app, "node.add")
+    adding = visible_widget(app, RequestDialog)
     assert adding.form.servers.control.currentText() == "NODE3 (not in the cluster)"
     assert not adding.form.new_server.isVisible()
     assert adding.buttons.powershell.commands == "FailoverClusters\\Add-ClusterNode -Name 'NODE3' -NoStorage"
@@ -255,6 +259,8 @@ def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnish
     qtbot.waitUntil(lambda: "gets its share of the data by a rebalance." in dialog.answer.text)
     assert "Storage Spaces Direct supports up to 16 nodes." in dialog.answer.text
     assert "64" not in dialog.answer.brief.outcome
+    qtbot.waitUntil(lambda: dialog.form.report is not None)
+    assert "Pool Drives" not in dialog.brief().text, "it's validated with the drives that it brings"
     bridge, band = app.bridge, app.window.panes.page.status_line
     bridge.session.set_speed(0.01)  # The dialog starts the clock.
     press(qtbot, dialog)
@@ -266,6 +272,34 @@ def test_node_of_a_pool_has_no_san_and_the_limit_of_a_pool(qtbot: QtBot, furnish
     qtbot.waitUntil(lambda: band.text.startswith("Data starts to move onto the new drives"))
     band.skip()
     qtbot.waitUntil(lambda: band.text.startswith("Moving data onto the new drives."))
+
+
+@pytest.mark.thorough
+def test_answer_says_whether_a_node_can_then_fail(qtbot: QtBot, furnished: Furnish) -> None:
+    record = small_record()
+    memory_bytes = record.nodes[0].memory_for_vms_bytes * 2 // 3 // GIB * GIB
+    vms = tuple(small_vm(number, owner=number, gigabytes=memory_bytes // GIB) for number in range(2))
+    app, _ = _open_lab(furnished, small_record(vms=vms))
+    dialog = _open(app)
+    memory = dialog.form.new_server["server memory"]
+    usual_bytes = memory.value
+    memory.value = memory_bytes // 2
+    qtbot.waitUntil(lambda: dialog.brief().sentence.startswith("Even with NODE3, the cluster has no N-1 capacity: if"))
+    assert dialog.brief().rating is Rating.WARNING
+    memory.value = usual_bytes
+    qtbot.waitUntil(lambda: "With NODE3, any one node can fail" in dialog.brief().text)
+    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    dialog.redraw()
+    assert [card.state for card in dialog.picture.cards.placed.picture.cards] == ["", "", "Joins"]
+    used, remaining, _ = dialog.graph.chart.curves
+    assert remaining.forecast[1][0] < used.forecast[1][0] < remaining.forecast[1][-1]
+
+    press(qtbot, dialog)
+    _play(app)
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
+    _pause(qtbot, app)
+    qtbot.waitUntil(lambda: "With NODE3, any one node can fail" in dialog.brief().text)
+    assert "NODE3 has joined the cluster." in dialog.brief().text
 
 
 @pytest.mark.thorough

@@ -1,34 +1,47 @@
-"""Add node: the job that lets a server join the cluster, and its picture of the nodes' memory."""
+"""Add node: the job that lets a server join the cluster, and says whether the cluster can then lose a node."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from functools import partial
+import dataclasses
+from collections.abc import Iterable, Iterator, Sequence
+
+import numpy as np
+from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import StatedVerdict, VerdictValue
+from hvgui.cluster.rules.gaps import is_memory_unread
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
+from hvgui.gui.cards.picture import NodeCard
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.nodes import add_node_draft
 from hvgui.gui.features.nodes.add_node_form import AddNodeForm, ServerDraft
-from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.graphs.plot import Line
 from hvgui.gui.jobs.answers import end_text
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import GraphView, step_view
+from hvgui.gui.jobs.views import SECONDS_BEFORE, GraphView, step_lines
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.objects import Ref, node_ref
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.graph_dialog import WIDTH_FOR_CARDS
+from hvgui.gui.widgets.step_list import ListedStep
+from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.nodes.servers import NewServer
 
-_FORM_WIDTH = 400
-_MAX_OLD_BARS = 4
+_FORM_WIDTH = 380
 
 
 def add_node(context: CommandContext) -> Steps:
@@ -42,8 +55,14 @@ def dialog_of_job(job: AddNodeJob, context: CommandContext) -> Steps:
     yield form
     yield from form.build()
     yield None
-    bars = BarChart("nodes", tr("Memory of the nodes"), BarStyle(22, 12, width=300, has_track=True))
-    return RequestDialog(job, form, bars, partial(_draw_nodes, bars, job), _FORM_WIDTH)
+    picture = JobPicture(context.required_view, "add node picture")
+    return AddNodeDialog(job, form, picture, lambda: picture.show_outlook(job.outlook()), _FORM_WIDTH, 1)
+
+
+class AddNodeDialog(RequestDialog):
+    """It's wide enough for the cards of the nodes."""
+
+    min_opening_width = WIDTH_FOR_CARDS
 
 
 class AddNodeJob(RequestJob):
@@ -52,6 +71,7 @@ class AddNodeJob(RequestJob):
     operation_requests = ("add-node",)
     send_text = "&Add node"
     again_text = "&Add another"
+    keeps_sent_forecast = False
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
@@ -96,16 +116,82 @@ class AddNodeJob(RequestJob):
             return None
         return node_ref(self.node.id)
 
+    def question(self) -> PreviewQuestion | None:
+        """After the end, ask for the verdict on the cluster as it is."""
+        if self.phase is JobPhase.DONE and self._joins and self.backend.is_simulated:
+            return PreviewQuestion((), (), min_seconds=0.0, seconds_after=0.0, assesses=True)
+        return super().question()
+
+    # The picture and the graph
+
+    def outlook(self) -> Outlook:
+        """Return the server's card, or the mark on it, until it has joined."""
+        node = self.node
+        if node is None or self.phase.is_over or self.draft.obstacle:
+            return Outlook()
+        mark = NodeMark(tr("Joins") if self._joins else tr("Stays off"), "accent", "circle-plus")
+        if node.id in self.cluster.nodes:
+            return Outlook(nodes={node.id: mark})
+        room_bytes = node.memory_for_vms_bytes
+        footer = tr("{size} for VMs", size=format_bytes(room_bytes))
+        icon = (mark.icon, mark.tone)
+        card = NodeCard(node.id, node.name, room_bytes, icon=icon, state=mark.state, tone=mark.tone, footer=footer)
+        return Outlook(new_card=card)
+
     def views(self) -> list[GraphView]:
-        before_bytes = sum(node.memory_for_vms_bytes for node in self.other_nodes)
-        after_bytes = before_bytes
+        note = ""
+        if any(is_memory_unread(self.cluster, node.id) for node in self.other_nodes):
+            note = tr("The memory of some nodes wasn't read, and is assumed.")
+        return [GraphView("room", tr("Memory for VMs"), Quantity.BYTES, self._curves, note=note, is_measured=False)]
+
+    def _curves(self) -> list[Curve]:
+        before = [node for node in self.other_nodes if node.is_up]
+        after = list(before)
         if self.node is not None and self._joins:
-            after_bytes += self.node.memory_for_vms_bytes
-        return [step_view(self, tr("Memory for VMs"), before_bytes, after_bytes)]
+            after.append(self.node)
+        used_bytes = sum(node.memory_for_vms_bytes - self.cluster.free_bytes_on(node.id) for node in before)
+        if self.node is not None and self.node.id in self.cluster.nodes and self.node.is_up:
+            used_bytes += self.node.memory_for_vms_bytes - self.cluster.free_bytes_on(self.node.id)
+        used = Curve(tr("Used"), ColorRole.MAIN, *self._lines(used_bytes, used_bytes), filled=True)
+        remaining = self._lines(_room_without_largest(before), _room_without_largest(after))
+        whole = self._lines(_room_bytes(before), _room_bytes(after))
+        return [
+            used,
+            Curve(tr("If the largest node fails"), ColorRole.SECOND, *remaining),
+            Curve(tr("All nodes"), ColorRole.LIMIT, *whole),
+        ]
+
+    def _lines(self, before_bytes: float, after_bytes: float) -> tuple[Line, Line]:
+        """Return the past and the forecast. The forecast stays after the end, when the new level has no past yet."""
+        past, forecast = step_lines(self, before_bytes, after_bytes)
+        if self.phase is JobPhase.DONE:
+            forecast = self.now_seconds + np.array([0.0, SECONDS_BEFORE]), np.full(2, past[1][-1])
+        return past, forecast
+
+    # The answer
+
+    def _verdict(self) -> Brief | None:
+        """Return whether the cluster can lose a node once it has this one. None: there is no such forecast."""
+        preview = self.forecast.preview
+        if preview is None or not self.forecast.is_current or not self._joins:
+            return None
+        verdict = preview.consequences.node_failure
+        if verdict is None:
+            return None
+        # A "no" isn't red, because adding the node does no harm.
+        rating = Rating.WARNING if verdict.value is VerdictValue.NO else verdict.rating
+        return Brief(_verdict_text(verdict, self._name), rating)
 
     def promise(self, time: str) -> str:
         del time
         return self._outcome
+
+    def promising(self, time: str, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
+        verdict = self._verdict()
+        if verdict is None:
+            return super().promising(time, remarks, details)
+        answer = brief_of(verdict.sentence, verdict.rating, remarks, details)
+        return replace(answer, outcome=" ".join(filter(None, (answer.outcome, self._outcome, *self.notes()))))
 
     def notes(self) -> Iterator[str]:
         preview = self.forecast.preview
@@ -117,11 +203,27 @@ class AddNodeJob(RequestJob):
         return tr("{node} is joining the cluster.", node=self._name)
 
     def result(self) -> Brief:
+        if not self._joins:
+            return Brief(tr("{node} was created. Power it on, and then add it.", node=self._name), Rating.GOOD)
+        joined = tr("{node} has joined the cluster.", node=self._name)
         if self.parts[-1].operation is not None:
-            return Brief(end_text(self.parts[-1]), Rating.GOOD)
-        if self._joins:
-            return Brief(tr("{node} has joined the cluster.", node=self._name), Rating.GOOD)
-        return Brief(tr("{node} was created. Power it on, and then add it.", node=self._name), Rating.GOOD)
+            joined = end_text(self.parts[-1])
+        verdict = self._verdict()
+        if verdict is None:
+            return Brief(joined, Rating.IN_PROGRESS if self.forecast.is_coming else Rating.GOOD)
+        warnings = [remark for remark in self.draft.remarks if remark.rating.is_trouble]
+        return extended(replace(verdict, outcome=joined), warnings)
+
+    def step_of(self, part: JobPart) -> ListedStep:
+        step = super().step_of(part)
+        node = self.node
+        if node is None or part.phase in (JobPhase.FAILED, JobPhase.CANCELED):
+            return step
+        explanation = tr("Its Cluster service starts, and finds the others")
+        if isinstance(part.request, NewServer):
+            memory = format_bytes(node.memory_bytes)
+            explanation = tr("{count} logical processors, {memory}", count=node.processor.logical, memory=memory)
+        return dataclasses.replace(step, explanation=explanation)
 
     def step_title(self, part: JobPart) -> str:
         if isinstance(part.request, NewServer):
@@ -135,23 +237,22 @@ class AddNodeJob(RequestJob):
         return self.node.name
 
 
-def _draw_nodes(bars: BarChart, job: AddNodeJob) -> None:
-    """Show the memory of each node, or the average of many. The new one is blue."""
-    cluster = job.cluster
-    others = job.other_nodes
-    rows = [(node.name, node.memory_bytes, node.memory_bytes - cluster.free_bytes_on(node.id)) for node in others]
-    if len(rows) > _MAX_OLD_BARS:
-        label = tr("Average of {count}", count=len(rows))
-        rows = [(label, sum(row[1] for row in rows) // len(rows), sum(row[2] for row in rows) // len(rows))]
-    new = job.node
-    full_bytes = max([row[1] for row in rows] + [new.memory_bytes if new else 1])
-    shown = []
-    for label, size_bytes, used_bytes in rows:
-        text = tr("{used} of {size} used", used=format_bytes(used_bytes), size=format_bytes(size_bytes))
-        shown.append(ChartBar(label, used_bytes, text, full_bytes, used=used_bytes))
-    if new is not None:
-        text = tr("{size} more", size=format_bytes(new.memory_bytes))
-        shown.append(
-            ChartBar(new.name, new.memory_bytes - new.memory_for_vms_bytes, text, full_bytes, "accent", is_bold=True)
-        )
-    bars.show_bars(shown)
+def _verdict_text(verdict: StatedVerdict, name: str) -> str:
+    if verdict.value is VerdictValue.YES and verdict.at_present_load:
+        return tr("With {node}, any one node can fail at the present load. Peaks weren't measured.", node=name)
+    if verdict.value is VerdictValue.YES:
+        return tr("With {node}, any one node can fail, and the others can host its clustered VMs.", node=name)
+    if verdict.value is VerdictValue.UNKNOWN or not verdict.failing:
+        return verdict.sentence
+    template = "With {node}, any one node can fail, but at a price: if {failing} fails, {reason}."
+    if verdict.value is VerdictValue.NO:
+        template = "Even with {node}, the cluster has no N-1 capacity: if {failing} fails, {reason}."
+    return tr(template, node=name, failing=list_names(verdict.failing), reason=verdict.reasons[0].text)
+
+
+def _room_bytes(nodes: Sequence[Node]) -> int:
+    return sum(node.memory_for_vms_bytes for node in nodes)
+
+
+def _room_without_largest(nodes: Sequence[Node]) -> int:
+    return _room_bytes(nodes) - max((node.memory_for_vms_bytes for node in nodes), default=0)

@@ -13,6 +13,7 @@ from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage_pool import MAX_POOL_NODES
 from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME
+from hvgui.cluster.rules.pool_capacity import drives_of_new_node
 from hvgui.cluster.rules.quorum import members, model_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
@@ -105,6 +106,9 @@ def joined(draft: AddNodeDraft, cluster: Cluster) -> Cluster:
     copy = brought_in(draft, cluster)
     node = copy.nodes[draft.node(cluster)]
     copy.put(replace(node, is_member=True, has_vote=True, state=NodeState.UP, service=ServiceState.RUNNING))
+    pool = copy.pool
+    if pool.exists and node.id not in pool.nodes:
+        copy.put(replace(pool, drives=(*pool.drives, *drives_of_new_node(pool, node.id))))
     return copy
 
 

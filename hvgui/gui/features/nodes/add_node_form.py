@@ -26,7 +26,7 @@ from hvgui.gui.model.labels.validation import counted_verdicts
 from hvgui.gui.model.objects import Kind, san_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.plain_text import escape_mnemonic
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, quantity, text
@@ -206,8 +206,9 @@ class AddNodeForm(JobForm):
         self._work = ValidationWork(self)
         self._work.ended.connect(self._on_report)
         self._work.broke.connect(self._on_error)
-        self._failed_report: ValidationReport | None = None
+        self._troubled_report: ValidationReport | None = None
         self._old_failures: list[ValidationFinding] = []
+        self._old_warned_tests: list[str] = []
         self._work_without_server = ValidationWork(self)
         self._work_without_server.ended.connect(self._on_report_without_server)
         self._work_without_server.broke.connect(self._on_error)
@@ -274,6 +275,7 @@ class AddNodeForm(JobForm):
         self._work.close()
         self._work_without_server.close()
         self._old_failures = []
+        self._old_warned_tests = []
         self.report = None
         self._not_validated = ""
         self._validated_server = None
@@ -290,18 +292,19 @@ class AddNodeForm(JobForm):
         yield
 
     def _on_report(self, done: FinishedValidation) -> None:
-        if not _failures(done.report):
+        if not _failures(done.report) and not _warned_tests(done.report):
             self.report = done.report
             self.recheck()
             return
-        # What fails without the server too is no reason against it.
-        self._failed_report = done.report
+        # What is wrong without the server too is no reason against it.
+        self._troubled_report = done.report
         cluster = self.cluster.fork()
         self._work_without_server.begin(lambda: cluster, ValidationPlan(lab_time_ns=done.report.lab_time_ns), None)
 
     def _on_report_without_server(self, done: FinishedValidation) -> None:
         self._old_failures = _failures(done.report)
-        self.report = self._failed_report
+        self._old_warned_tests = _warned_tests(done.report)
+        self.report = self._troubled_report
         self.recheck()
 
     def _on_error(self, sentence: str) -> None:
@@ -322,9 +325,12 @@ class AddNodeForm(JobForm):
         if failed and not newly_failed:
             words = tr("Validation fails with or without this server. {finding}", finding=failed[0])
             remarks.append(Remark(Rating.IN_PROGRESS, words))
-        if warned:
-            forms = ("Validation has a warning: {tests}.", "Validation has {count} warnings: {tests}.")
-            remarks.append(Remark(Rating.WARNING, counted(len(warned), *forms, tests=_warned_tests(self.report))))
+        newly_warned = _first_findings(self.report, Verdict.WARNING, ignored_tests=self._old_warned_tests)
+        remarks += [Remark(Rating.WARNING, line) for line in newly_warned]
+        if warned and not newly_warned and not failed:
+            tests = list_names([title.removeprefix("Validate ") for title in _warned_tests(self.report)])
+            words = tr("Validation warns with or without this server: {tests}.", tests=tests)
+            remarks.append(Remark(Rating.IN_PROGRESS, words))
         passed = Remark(Rating.GOOD, tr("The cluster passes validation with this server."))
         if self.report.is_in_doubt:
             remarks.append(
@@ -339,19 +345,24 @@ def _failures(report: ValidationReport) -> list[ValidationFinding]:
     return [finding for result in report.results for finding in result.findings if finding.verdict is Verdict.FAILED]
 
 
-def _warned_tests(report: ValidationReport) -> str:
+def _warned_tests(report: ValidationReport) -> list[str]:
     warned = [test for test in report.results if any(finding.verdict is Verdict.WARNING for finding in test.findings)]
-    return list_names([test.title.removeprefix("Validate ") for test in warned])
+    return [test.title for test in warned]
 
 
-def _first_findings(report: ValidationReport, verdict: Verdict, known: Iterable[ValidationFinding] = ()) -> list[str]:
+def _first_findings(
+    report: ValidationReport,
+    verdict: Verdict,
+    known: Iterable[ValidationFinding] = (),
+    ignored_tests: Collection[str] = (),
+) -> list[str]:
     """Return a line for each test that has a finding with this verdict, other than the known ones."""
     ignored = set(known)
     lines = []
     for result in report.results:
         findings = (finding for finding in result.findings if finding.verdict is verdict)
         finding = next((finding for finding in findings if finding not in ignored), None)
-        if finding is not None:
+        if finding is not None and result.title not in ignored_tests:
             lines.append(tr("{test}: {finding}", test=result.title, finding=finding))
     return lines
 

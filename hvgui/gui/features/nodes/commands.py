@@ -189,11 +189,12 @@ SERVER_COMMANDS = (
     ),
     Command(
         "node.add",
-        "Add to cluster",
+        "Add to cluster...",
         NODE_MENU,
         NODE,
         "circle-plus",
-        request=partial(_node, AddNode),
+        run=opens("features.nodes.add_node_dialog:add_node", place=OpenMode.BESIDE),
+        objections=partial(_refusal, AddNode),
         explanation="Adds this server to the cluster.",
     ),
     Command(
