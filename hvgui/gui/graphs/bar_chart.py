@@ -182,12 +182,18 @@ class CapacityBar(QWidget):
 
     def show_room(self, title: str, used_bytes: float, new_bytes: float, all_bytes: float, caption: str = "") -> None:
         """Set the total and what will be used. `caption` replaces the usual line below the bar."""
-        used, new, free = map(format_bytes, (used_bytes, new_bytes, max(0.0, all_bytes - used_bytes - new_bytes)))
+        free_bytes = all_bytes - used_bytes - new_bytes
+        used, new, rest = map(format_bytes, (used_bytes, new_bytes, abs(free_bytes)))
+        template = "Used {used}, new {new}, free {rest}"
+        color = "accent"
+        if free_bytes < 0:
+            template = "Used {used}, new {new}, lacking {rest}"
+            color = "bad"
         self.title.setText(title)
-        self.caption.setText(caption or tr("Used {used}, new {new}, free {free}", used=used, new=new, free=free))
+        self.caption.setText(caption or tr(template, used=used, new=new, rest=rest))
         drawn_bytes = max(0.0, used_bytes)
         if new_bytes > 0:
             drawn_bytes += max(new_bytes, _MIN_NEW_SHARE * all_bytes)
-        self.bar.show_bars([ChartBar("", drawn_bytes, "", all_bytes, "accent", used=used_bytes)])
+        self.bar.show_bars([ChartBar("", drawn_bytes, "", all_bytes, color, used=used_bytes)])
         self.bar.setAccessibleName(f"{title}: {self.caption.text()}")
         self.show()

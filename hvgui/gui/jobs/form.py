@@ -16,7 +16,7 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
 from hvgui.gui.widgets.forms.fields import sentence
-from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
+from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage, add_row, rows_layout
 from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
@@ -149,7 +149,11 @@ class JobForm(FormPage):
         refusals = blockers(draft.problems)
         for field in self.fields:
             codes = field.details.get("codes", ())
-            field.show_message(" ".join(str(problem) for problem in refusals if problem.code in codes))
+            message = " ".join(str(problem) for problem in refusals if problem.code in codes)
+            if isinstance(field.parentWidget(), FieldRow):
+                field.mark(is_wrong=bool(message))
+                message = ""  # The field is too narrow for a sentence, which the answer has too.
+            field.show_message(message)
         if refusals:
             draft = Draft(checks=draft.checks, obstacle=solve_first())
         self._publish(self.completed(draft))

@@ -46,6 +46,24 @@ def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
 
 
 @pytest.mark.thorough
+def test_refused_vm_has_no_graph_of_its_own_and_its_field_is_marked(qtbot: QtBot, app: Application) -> None:
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmForm)
+    dialog = page.window()
+    page.memory.value = 60 * GIB
+    qtbot.waitUntil(lambda: bool(dialog.job.draft.obstacle))
+    dialog.redraw()
+    assert dialog.graph.view.name == "node_memory_bytes"
+    assert "lacking" in dialog.picture.memory_bar.caption.text()
+    assert page.memory.control.property("tone") == "bad"
+    page.memory.value = GIB
+    qtbot.waitUntil(lambda: not dialog.job.draft.obstacle)
+    dialog.redraw()
+    assert dialog.graph.view.name == "vm_memory_bytes"
+    assert not page.memory.control.property("tone")
+
+
+@pytest.mark.thorough
 def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     furnished: Callable[[ClusterRecord], Application],
 ) -> None:

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
@@ -9,6 +12,7 @@ from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, m
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
@@ -26,7 +30,7 @@ from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, vbox
-from hvgui.gui.widgets.step_list import ListedStep
+from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.requests.core.request import node_name
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 
@@ -119,15 +123,28 @@ class NewVmJob(RequestJob):
         vm = self.vm
         if vm is None:
             return []
+        title = tr("Memory of {node}", node=node_name(self.cluster, vm.owner))
+        node_memory = metric_view(self, title, Quantity.BYTES, ("node_memory_bytes", vm.owner), "Used")
+        space = storage_views(self, self.place)[:1]
+        if self.draft.obstacle:
+            return [node_memory, *space]  # A VM that is refused has no curves.
         views = []
         if self.request is None or self.request.is_fixed:
             views += work_views(self, tr("Left to write"), written_bytes(vm))
         if self.request is None or self.request.then_start:
             title = tr("Memory of {vm}", vm=vm.name)
-            views.append(metric_view(self, title, Quantity.BYTES, ("vm_memory_bytes", vm.id)))
-        title = tr("Memory of {node}", node=node_name(self.cluster, vm.owner))
-        node_memory = metric_view(self, title, Quantity.BYTES, ("node_memory_bytes", vm.owner))
-        return [*views, *storage_views(self, self.place)[:1], node_memory][:3]
+            views.append(metric_view(self, title, Quantity.BYTES, ("vm_memory_bytes", vm.id), "Assigned"))
+        return [*views, *space, node_memory][:3]
+
+    def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
+        if self._start is not None:
+            return tr("A start can't be canceled.")
+        return super().why_not_cancel(parts)
+
+    def notes(self) -> Iterator[str]:
+        request = self.request
+        if request is not None and request.size_bytes and not request.is_fixed:
+            yield tr("Its disk begins empty, and can grow to {size}.", size=format_bytes(request.size_bytes))
 
     def promise(self, time: str) -> str:
         vm = self.vm
@@ -162,14 +179,25 @@ class NewVmJob(RequestJob):
         return tr("Create {vm}", vm=part.vm_name or tr("the VM"))
 
     def steps(self) -> tuple[ListedStep, ...]:
-        steps = super().steps()
-        if not steps:
-            return ()
+        vm = self.vm
+        steps = list(super().steps())
+        if not steps or vm is None:
+            return tuple(steps)
+        place = self.place
+        if self.parts[0].phase is JobPhase.DONE and place is not None and place.exists_in(self.cluster):
+            size = format_bytes(vm.disks[0].size_bytes)
+            disk = tr("A disk of {size} on {place}", size=size, place=place.name_in(self.cluster))
+            steps[0] = replace(steps[0], explanation=disk)
+        memory = format_bytes(vm.memory.settings.startup_bytes)
+        booting = tr("Takes {size} on {node}, and boots", size=memory, node=node_name(self.cluster, vm.owner))
         if self._start is not None:
-            return (*steps, step_of_task(tr("Start"), self._start))
-        if self.request is not None and self.request.then_start:
-            return (*steps, ListedStep(tr("Start"), ""))
-        return steps
+            start = step_of_task(tr("Start"), self._start)
+            if start.state is not StepState.STOPPED:
+                start = replace(start, explanation=booting)
+            steps.append(start)
+        elif self.request is not None and self.request.then_start:
+            steps.append(ListedStep(tr("Start"), booting))
+        return tuple(steps)
 
 
 class NewVmPicture(QWidget):
