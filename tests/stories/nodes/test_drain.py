@@ -112,7 +112,7 @@ def test_a_vm_that_cannot_leave_is_named_before_and_after(qtbot, furnished):
     assert dialog.list.rows()[-1][:2] == ("VM00", "Stays")
     assert dialog.buttons.main.text() == "&Drain anyway"
     send(qtbot, app, dialog)
-    assert "1 VM can't move." in dialog.answer.text
+    assert "VM00 can't move.\nThe other VMs will have moved in" in dialog.answer.text
     finish(qtbot, dialog)
     assert (dialog.job.phase, dialog.answer.brief.rating) == (JobPhase.FAILED, Rating.BAD)
     assert dialog.list.rows()[-1][:2] == ("VM00", "Stayed")
@@ -229,6 +229,20 @@ def test_result_keeps_the_warnings_that_still_hold(qtbot, furnished):
     qtbot.waitUntil(lambda: "are degraded because" in dialog.answer.text)
     assert dialog.answer.brief.rating is Rating.WARNING
     assert "Draining NODE1 took" in dialog.answer.text
+
+
+@pytest.mark.thorough
+def test_result_of_a_drain_without_a_forecast_has_the_warnings_too(qtbot, furnished):
+    app = furnished(small_record((small_vm(0, 0),), profile=PROFILES["2022"]))
+    select_object(app, node_ref(FIRST))
+    assert not app.window.registry.actions["vm.show-job"].isEnabled()
+    app.bridge.submit(DrainNode(FIRST))
+    app.session.skip_to(120 * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns == 120 * NANOSECONDS)
+    run_command(app, "vm.show-job")
+    dialog = visible_widget(app, DrainDialog)
+    qtbot.waitUntil(lambda: "no N-1 capacity" in dialog.answer.text)
+    assert (dialog.job.phase, dialog.answer.brief.rating) == (JobPhase.DONE, Rating.WARNING)
 
 
 @pytest.mark.thorough

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.commands.command import TASK, TASK_MENU, VM, VM_MENU, VM_OR_TASK, Command
+from hvgui.gui.commands.command import NODE, TASK, TASK_MENU, VM, VM_MENU, VM_OR_TASK, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import not_one_vm
-from hvgui.gui.jobs.finding import latest_work_on
+from hvgui.gui.jobs.finding import latest_drain, latest_work_on
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.translate import tr
@@ -39,6 +39,8 @@ def _show_vm(context: CommandContext) -> None:
 
 
 def _why_no_job(context: CommandContext) -> str:
+    if context.bridge is not None and context.one_node is not None:
+        return "" if latest_drain(context.bridge, context.one_node) else tr("This node hasn't been drained recently.")
     if context.bridge is None or context.one_vm is None:
         return not_one_vm(context)
     if latest_work_on(context.bridge, context.one_vm) is None:
@@ -49,6 +51,8 @@ def _why_no_job(context: CommandContext) -> str:
 def _show_job(context: CommandContext) -> None:
     if context.one_vm is not None:
         context.window.open_latest_job(context.one_vm)
+    elif context.one_node is not None and (drain := latest_drain(context.required_bridge, context.one_node)):
+        context.window.open_job(drain)
 
 
 COMMANDS = (
@@ -56,12 +60,12 @@ COMMANDS = (
         "vm.show-job",
         "Show progress or result",
         VM_MENU,
-        VM,
+        VM | NODE,
         "activity",
         run=_show_job,
         reason=_why_no_job,
         changes=False,
-        explanation="Opens the VM's latest job, such as a migration or a new disk, with its graphs.",
+        explanation="Opens the VM's latest job, such as a migration or a new disk, or the node's latest drain.",
     ),
     with_real_step(
         Command(

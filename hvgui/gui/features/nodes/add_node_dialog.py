@@ -79,6 +79,8 @@ class AddNodeJob(RequestJob):
         self._joins = True
         self._outcome = ""
         self._consequences: list[str] = []
+        self._sent_verdict: Brief | None = None
+        """It stands in for the verdict on the result, until that has arrived."""
 
     def set_draft(self, draft: Draft) -> None:
         if self.phase is JobPhase.DRAFTING and isinstance(draft, ServerDraft):
@@ -88,6 +90,10 @@ class AddNodeJob(RequestJob):
             self._outcome = add_node_draft.outcome(server, self.cluster)
             self._consequences = add_node_draft.consequences(server, self.cluster)
         super().set_draft(draft)
+
+    def begin(self, draft: Draft) -> None:
+        self._sent_verdict = self._verdict()
+        super().begin(draft)
 
     def why_not_send(self) -> str:
         """Only the validation tells whether the button has to say "anyway"."""
@@ -208,9 +214,9 @@ class AddNodeJob(RequestJob):
         joined = tr("{node} has joined the cluster.", node=self._name)
         if self.parts[-1].operation is not None:
             joined = end_text(self.parts[-1])
-        verdict = self._verdict()
+        verdict = self._verdict() or self._sent_verdict
         if verdict is None:
-            return Brief(joined, Rating.IN_PROGRESS if self.forecast.is_coming else Rating.GOOD)
+            return Brief(joined, Rating.GOOD)
         warnings = [remark for remark in self.draft.remarks if remark.rating.is_trouble]
         return extended(replace(verdict, outcome=joined), warnings)
 

@@ -9,6 +9,7 @@ from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import duration_text
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
 from hvgui.gui.features.nodes.drain.job import DrainJob, Goal
@@ -120,14 +121,18 @@ def _during(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
         return Brief(progress_text(moves), Rating.IN_PROGRESS)
     span = tr("about {left}", left=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
     when = tr(_WILL_BE_DONE[job.goal], nodes=names_of_nodes(job), span=span)
-    remarks = _staying(moves, "{count} VM can't move.", "{count} VMs can't move.")
+    remarks = _staying(moves, "{vms} can't move.")
+    if remarks:
+        when = tr("The other VMs will have moved in {span}.", span=span)
     return brief_of(f"{when} {progress_text(moves)}", Rating.IN_PROGRESS, remarks)
 
 
-def _staying(moves: Sequence[VmMove], singular: str, plural: str) -> list[Remark]:
-    """Return a warning that counts the VMs that stay on their node, if there are any."""
-    count = sum(move.status is not None and move.status.rating.is_trouble for move in moves)
-    return [Remark(Rating.WARNING, counted(count, singular, plural))] if count else []
+def _staying(moves: Sequence[VmMove], template: str) -> list[Remark]:
+    """Return a warning that names the VMs that stay on their node, if there are any."""
+    names = [move.name for move in moves if move.status is not None and move.status.rating.is_trouble]
+    if not names:
+        return []
+    return [Remark(Rating.WARNING, tr(template, vms=list_names(names)))]
 
 
 def _measured_progress(job: DrainJob, drain: MeasuredDrain, moves: Sequence[VmMove]) -> Brief:
@@ -162,7 +167,7 @@ def _after(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
     sentences = [tr(_WAS_DONE[job.goal], nodes=names_of_nodes(job), span=format_seconds(seconds))]
     if job.measured_drain is not None:
         sentences.append(compared_with_forecast(seconds, job.measured_drain.forecast, is_over=True))
-    remarks = _staying(moves, "{count} VM didn't move.", "{count} VMs didn't move.")
+    remarks = _staying(moves, "{vms} didn't move.")
     report = Detail("Report", tuple(line for work in operations for line in sentences_of(work.message)))
     sentences.append(progress_text(moves))
     return brief_of(" ".join(filter(None, sentences)), Rating.GOOD, remarks, (report,))

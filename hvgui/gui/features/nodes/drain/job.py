@@ -38,6 +38,7 @@ if TYPE_CHECKING:
     from hvgui.lab.messages.measured_work import MeasuredDrain, MeasuredJob
 
 _OVERDUE_NS = 2 * NANOSECONDS
+_DRAIN_ASPECTS = frozenset({Aspect.N_MINUS_1, Aspect.QUORUM, Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES})
 
 
 class Goal(enum.Enum):
@@ -92,8 +93,8 @@ class DrainJob(Job[DrainDraft]):
         super().__init__(bridge)
         self.forecast_ns = bridge.time_ns
         """The moment from which the expected courses count."""
-        self.warned_aspects: set[Aspect] = set()
-        """What the forecast of the draft has warned of."""
+        self.warned_aspects = _DRAIN_ASPECTS
+        """What the forecast of the draft has warned of. Without one, all that a drain can make worse."""
         self._expected: dict[VmId, tuple[NodeId, MoveCourse]] = {}
         self._expected_for: object = None
         """What `_expected` was forecast for: the requests of the draft, or the user's changes while the job runs."""
@@ -207,13 +208,13 @@ class DrainJob(Job[DrainDraft]):
         if self.phase is JobPhase.DRAFTING:
             self._expected_for = self.draft.requests
             worsening = (preview.forecast or preview).consequences
-            self.warned_aspects = {statement.aspect for statement in worsening.troubles}
+            self.warned_aspects = frozenset(statement.aspect for statement in worsening.troubles)
         else:
             self._expected_for = (user_changes(self.bridge),)
 
     def _forget_forecast(self) -> None:
         self._progress = {}
-        self.warned_aspects = set()
+        self.warned_aspects = _DRAIN_ASPECTS
         self._expected = {}
         self._expected_for = None
         self._is_forecast_complete = False
