@@ -205,6 +205,7 @@ class Bridge(QObject):
     def start(self) -> None:
         """Start reading the outbox. The owner of the session starts the session itself."""
         self.session.on_news = self._timer.wake
+        self.session.on_skip_ended = self._timer.hurry
         self._timer.start()
 
     def stop(self) -> None:
@@ -281,6 +282,10 @@ class Bridge(QObject):
         """
         self._followed.append((future, weakref.WeakMethod(slot)))
         future.add_done_callback(self._timer.wake)
+
+    def hurry(self, _future: Future[Any]) -> None:
+        """Call the followers without waiting for the next tick. Any thread may call this."""
+        self._timer.hurry()
 
     def tick(self) -> None:
         """Process the outbox, then the futures."""

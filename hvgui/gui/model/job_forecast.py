@@ -56,6 +56,13 @@ class JobForecast(QObject):
         """When the requests were sent, while the forecast is held."""
         return self._held_seconds
 
+    @property
+    def start_seconds(self) -> float:
+        """When its lines begin: now, or when the requests were sent."""
+        if self._held_seconds is None:
+            return in_seconds(self._bridge.time_ns)
+        return self._held_seconds
+
     def ask(self, question: PreviewQuestion | None) -> None:
         """Preview other requests, or none. A different question releases `hold`."""
         if question == self._question:
@@ -95,10 +102,7 @@ class JobForecast(QObject):
         """Return simulated times and values, starting now or when the requests were sent."""
         if self.preview is None or metric not in self.preview.values:
             return np.zeros(0), np.zeros(0)
-        start_seconds = self._held_seconds
-        if start_seconds is None:
-            start_seconds = in_seconds(self._bridge.time_ns)
-        return self.preview.seconds + start_seconds, self.preview.values[metric]
+        return self.preview.seconds + self.start_seconds, self.preview.values[metric]
 
     def _on_outdated(self) -> None:
         # The same question has another answer after a change to the lab, even while its clock is paused.

@@ -195,6 +195,7 @@ class LiveQuery(QObject):
             self._poll_timer.start()
         else:
             self._bridge.follow(self._pending, self._receive)
+            self._pending.add_done_callback(self._bridge.hurry)
         self.began.emit()
 
     def _poll(self) -> None:

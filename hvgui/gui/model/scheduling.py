@@ -65,6 +65,10 @@ class DeferredCall(QTimer):
         """Schedule the call."""
         self._wait(self.delay_ms)
 
+    def start_at_once(self) -> None:
+        """Schedule the call without its delay."""
+        self._wait(0)
+
     def _wait(self, milliseconds: int) -> None:
         self._since_seconds = time.thread_time()
         super().start(milliseconds)
@@ -168,6 +172,7 @@ class SleepingTimer(QObject):
     """Calls `work` in the main thread after `wake`, at most once per interval. Otherwise it sleeps."""
 
     _woken = Signal()
+    _hurried = Signal()
     _due = Signal()
 
     def __init__(self, name: str, interval_ms: int, parent: QObject, work: Callable[[], object]) -> None:
@@ -184,6 +189,7 @@ class SleepingTimer(QObject):
         self._fired_at = 0.0
         self._due.connect(work)
         self._woken.connect(self._start_if_awake, Qt.ConnectionType.QueuedConnection)
+        self._hurried.connect(self._call_soon, Qt.ConnectionType.QueuedConnection)
 
     def start(self) -> None:
         """Call `work` once, and from now on after each `wake`."""
@@ -205,6 +211,16 @@ class SleepingTimer(QObject):
                 self._is_awake = True
                 with contextlib.suppress(RuntimeError):  # It was deleted with its parent.
                     self._woken.emit()
+
+    def hurry(self, _cause: object = None) -> None:
+        """Like `wake`, but don't wait for the end of the interval, because the user is waiting for this."""
+        self.wake()
+        with contextlib.suppress(RuntimeError):  # It was deleted with its parent.
+            self._hurried.emit()
+
+    def _call_soon(self) -> None:
+        if self._is_awake:
+            self._later.start_at_once()
 
     def _start_if_awake(self) -> None:
         if self._is_awake:

@@ -53,6 +53,8 @@ _NO_STEP = object()
 _AFTER_PAINT_MS = 50
 """A sample warms up this much later, so that the engine doesn't compete with its first paint."""
 _AFTER_START_MS = 1_000
+_SWITCH_SECONDS = 0.001
+"""Each call from Qt into Python waits this long for a busy thread. With Python's 5 ms, a repaint takes a second."""
 
 
 class QtApplication(QApplication):
@@ -112,12 +114,13 @@ def _woken_by_signals() -> Iterator[None]:
 
 
 def prepare(application: QApplication) -> None:
-    """Set the name and style of the application."""
+    """Set the name and style of the application, and let other threads give way to it sooner."""
     application.setApplicationName("hvgui")
     application.setApplicationDisplayName("hvgui")
     application.setDesktopFileName("hvgui")
     application.setStyle(ApplicationStyle())
     application.setWindowIcon(program_icon())
+    sys.setswitchinterval(_SWITCH_SECONDS)
 
 
 class Application(QObject):

@@ -147,6 +147,7 @@ class CompareWindow(FormDialog):
         previous = self.page
         previous.stop_work()
         self._offer_subjects()
+        yield
         if reason := self._why_not():
             page = AnswerPage("", "no comparison")
             page.answer.show_sentence(reason, Rating.WARNING)

@@ -108,16 +108,21 @@ class Preloader(QObject):
         self._thread.start()
         while self._thread.is_alive():
             yield
+        _keep_from_collector()
         try:
             yield from importing(*_PRELOADED_GRAPHS)
         finally:
             Pacing.is_preloading = False
         for name in (*_PRELOADED_QUESTIONS, *_PRELOADED_DIALOGS, *_PRELOADED_TABS, *_modules_of_commands()):
             yield from _merged_if_short(importing_in_parts(name))
+            _keep_from_collector()
         yield from _drawing_command_icons()
-        # The modules stay, and the garbage collector would take 40 ms to go through them.
-        if not gc.isenabled():
-            gc.freeze()
+
+
+def _keep_from_collector() -> None:
+    """The modules stay, and the garbage collector would take up to 60 ms to go through them."""
+    if not gc.isenabled():
+        gc.freeze()
 
 
 def _merged_if_short(steps: Iterator[None]) -> Iterator[None]:

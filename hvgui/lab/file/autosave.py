@@ -156,28 +156,37 @@ class Autosave:
         if self._file is None:
             return
         since_ns = sample.time_ns - self._fine.end_ns if self._fine.end_ns >= 0 else NO_LIMIT
-        if is_fine and (metric_chunks.is_due(sample.time_ns) or since_ns >= metric_chunks.FINEST_SECONDS * NANOSECONDS):
-            self._add_row(metric_chunks.FINE_SECONDS, self._fine, sample)
+        is_due = metric_chunks.is_due(sample.time_ns) or since_ns >= metric_chunks.FINEST_SECONDS * NANOSECONDS
+        rows_by_step = {}
+        if is_fine and is_due:
+            rows_by_step[metric_chunks.FINE_SECONDS] = self._fine
         if metric_chunks.is_coarse(sample.time_ns):
-            self._add_row(metric_chunks.COARSE_SECONDS, self._coarse, sample)
-
-    def _add_row(self, step_seconds: int, rows: _UnsavedRows, sample: MetricsSample) -> None:
-        if sample.time_ns <= rows.end_ns:
+            rows_by_step[metric_chunks.COARSE_SECONDS] = self._coarse
+        if not rows_by_step:
             return
-        rows.end_ns = sample.time_ns
-        rows.nodes.add(sample)
-        rows.vms.add(sample)
-        for chunk in (rows.nodes, rows.vms):
-            if chunk.is_full:
-                self._attempt(partial(_add_samples, step_seconds=step_seconds, chunk=chunk))
-                if step_seconds == metric_chunks.FINE_SECONDS:
-                    self._attempt(partial(_forget_samples, step_seconds=step_seconds, end_ns=chunk.end_ns))
-                else:
-                    self._begin_thinning(chunk.end_ns)
+        node_row = metric_chunks.node_row(sample)
+        vm_row = metric_chunks.vm_row(sample)
+        for step_seconds, rows in rows_by_step.items():
+            if sample.time_ns > rows.end_ns:
+                rows.end_ns = sample.time_ns
+                rows.nodes.add_row(sample.time_ns, *node_row)
+                rows.vms.add_row(sample.time_ns, vm_row)
+                self._save_full_chunks(step_seconds, rows)
+
+    def _save_full_chunks(self, step_seconds: int, rows: _UnsavedRows) -> None:
         if rows.nodes.is_full:
+            self._save_chunk(step_seconds, rows.nodes)
             rows.nodes = metric_chunks.NodeChunk()
         if rows.vms.is_full:
+            self._save_chunk(step_seconds, rows.vms)
             rows.vms = VmChunk()
+
+    def _save_chunk(self, step_seconds: int, chunk: metric_chunks.NodeChunk | VmChunk) -> None:
+        self._attempt(partial(_add_samples, step_seconds=step_seconds, chunk=chunk))
+        if step_seconds == metric_chunks.FINE_SECONDS:
+            self._attempt(partial(_forget_samples, step_seconds=step_seconds, end_ns=chunk.end_ns))
+        else:
+            self._begin_thinning(chunk.end_ns)
 
     def flush_samples(self) -> None:
         """Write all performance data, so that it can be read."""

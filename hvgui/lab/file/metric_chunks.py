@@ -140,16 +140,7 @@ class NodeChunk(TimedRows):
 
     def add(self, sample: MetricsSample) -> None:
         """Add the next values."""
-        nodes = np.array([getattr(sample, quantity) for quantity in NODE_QUANTITIES], dtype="<f4")
-        shares = sample.vm_cpu_share
-        vms = (
-            float(shares.sum()) / max(1, len(shares)),
-            float(sample.vm_memory_bytes.sum()),
-            float(sample.vm_memory_demand_bytes.sum()),
-        )
-        self.add_row(
-            sample.time_ns, nodes, np.array(vms, dtype="<f4"), [_block(sample, names) for names in MORE_QUANTITIES]
-        )
+        self.add_row(sample.time_ns, *node_row(sample))
 
     def add_row(self, time_ns: int, nodes: Rows, vms: Rows, more: Sequence[Rows] = ()) -> None:
         """Add a row: (quantities, nodes), (quantities of all VMs,), and blocks of (quantities, objects)."""
@@ -164,6 +155,18 @@ class NodeChunk(TimedRows):
         blocks = [_stacked(rows) for rows in zip(*self._more, strict=True)]
         more = _OBJECTS.pack(*(block.shape[2] for block in blocks)) + b"".join(block.tobytes() for block in blocks)
         return zlib.compress(b"".join(part.tobytes() for part in parts), 1) + zlib.compress(more, 1)
+
+
+def node_row(sample: MetricsSample) -> tuple[Rows, Rows, list[Rows]]:
+    """Return the values of a sample as `NodeChunk.add_row` takes them."""
+    nodes = np.array([getattr(sample, quantity) for quantity in NODE_QUANTITIES], dtype="<f4")
+    shares = sample.vm_cpu_share
+    vms = (
+        float(shares.sum()) / max(1, len(shares)),
+        float(sample.vm_memory_bytes.sum()),
+        float(sample.vm_memory_demand_bytes.sum()),
+    )
+    return nodes, np.array(vms, dtype="<f4"), [_block(sample, names) for names in MORE_QUANTITIES]
 
 
 def _block(sample: MetricsSample, names: tuple[str, ...]) -> Rows:
@@ -326,6 +329,16 @@ def is_coarse(time_ns: int) -> bool:
 # Chunks of VMs
 
 
+def vm_row(sample: MetricsSample) -> Steps:
+    """Return the values of a sample as `VmChunk.add_row` takes them."""
+    row = np.zeros((len(QUANTITIES), len(sample.vm_cpu_share)))
+    for index, (name, _) in enumerate(QUANTITIES):
+        column = getattr(sample, name)
+        row[index, : len(column)] = column + 1 if index == OWNER else column
+    steps = np.minimum(np.maximum(row / _STEPS, 0.0), 2.0**31 - 1.0)
+    return np.rint(steps).astype(np.int32)
+
+
 class VmChunk(TimedRows):
     """Consecutive values of all VMs."""
 
@@ -345,12 +358,7 @@ class VmChunk(TimedRows):
 
     def add(self, sample: MetricsSample) -> None:
         """Add the next values."""
-        row = np.zeros((len(QUANTITIES), len(sample.vm_cpu_share)))
-        for index, (name, _) in enumerate(QUANTITIES):
-            column = getattr(sample, name)
-            row[index, : len(column)] = column + 1 if index == OWNER else column
-        steps = np.minimum(np.maximum(row / _STEPS, 0.0), 2.0**31 - 1.0)
-        self.add_row(sample.time_ns, np.rint(steps).astype(np.int32))
+        self.add_row(sample.time_ns, vm_row(sample))
 
     def add_row(self, time_ns: int, steps: Steps) -> None:
         """Add a row: (quantities, VMs), each a whole number of its quantity's step."""

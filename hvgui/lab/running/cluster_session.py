@@ -54,6 +54,8 @@ class ClusterSession(QuestionsOnCopies):
         """Sentences to show the user at the start. Empty if there are none."""
         self.on_news: Callable[[], object] = lambda: None
         """Called on the session's thread when there is something to `drain`. It must return at once."""
+        self.on_skip_ended: Callable[[], object] = lambda: None
+        """The same when a skip has reached its moment, which the user is waiting for."""
         self.measured_work = MeasuredWork()
         """What was measured on a followed cluster up to the shown moment. It's replaced before a frame is sent."""
         self._outbox = Outbox()

@@ -114,6 +114,8 @@ class EngineLoop:
         """The moment of the last request that was accepted."""
         self._has_new_request = False
         """Whether a request was accepted in this turn. Its answer, and more requests, come before storing moments."""
+        self.has_ended_skip = False
+        """Whether a skip has reached its moment in this turn."""
         self._undo_step: object = None
         """The undo step of the last accepted request, unless another state has been shown since."""
         self._session_event_count = 0
@@ -345,6 +347,7 @@ class EngineLoop:
         """Do what is due. Returns how many seconds to wait, or None to wait for a message."""
         began = self._clock()
         self._has_new_request = False
+        self.has_ended_skip = False
         try:
             self.past.arrive()
             if not self.past.is_under_way:
@@ -474,6 +477,7 @@ class EngineLoop:
         self._sink.skips(0, 0)
         if self.world.now_ns < target_ns:
             return
+        self.has_ended_skip = True
         # It's taken out first, because ending the step would cancel it.
         rehearsal = self._rehearsal
         self._rehearsal = None

@@ -470,6 +470,8 @@ class Session(ClusterSession):
 
     def _turn(self) -> float | None:
         wait_seconds = self._loop.turn()
+        if self._loop.has_ended_skip:
+            self.on_skip_ended()
         if self._outbox.has_news and self._loop.is_frame_due():
             self.on_news()
         return wait_seconds

@@ -99,7 +99,8 @@ def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
     """Check that a new VM can have this name."""
     problems = tuple(spelling_problems(name))
     yield from problems
-    if not problems and any(vm.name.casefold() == name.casefold() for vm in cluster.vms.values()):
+    folded_name = name.casefold()
+    if not problems and any(vm.name.casefold() == folded_name for vm in cluster.vms.values()):
         yield name_taken(name)
 
 
@@ -224,7 +225,8 @@ def _identity_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Pr
     except ValueError:
         yield Problem("guid", f"'{one_line(machine.guid)[:50]}' isn't a valid unique ID of a virtual machine.")
         return
-    same = next((vm for vm in cluster.vms.values() if vm.guid.lower() == machine.guid.lower()), None)
+    guid = machine.guid.lower()
+    same = next((vm for vm in cluster.vms.values() if vm.guid.lower() == guid), None)
     if same is not None:
         text = f"{same.name} already has the unique ID {machine.guid}."
         yield Problem("id-taken", text, "Import a copy with a new unique ID, or delete that virtual machine first.")
@@ -255,6 +257,8 @@ def _mac_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem
     free = free_macs(cluster, machine.owner, needed_count)
     if len(free) < needed_count:
         yield no_mac(cluster, machine, needed_count)
+    if not any(adapter.mac for adapter in machine.adapters):
+        return
     holders = {adapter.mac.upper(): vm.name for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
     for adapter in machine.adapters:
         holder = holders.get(adapter.mac.upper()) if adapter.mac else None
@@ -280,7 +284,7 @@ def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
 
 
 def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
-    taken = files_of(cluster)
+    attached = attached_files(cluster)
     names = Counter(disk.path.lower() for disk in all_disks(machine))
     own_paths = {disk.path.lower() for disk in all_disks(machine)}
     for disk in all_disks(machine):
@@ -289,7 +293,7 @@ def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
             yield Problem("pass-through", text, "Exclude the disk, and add a LUN after the import.")
         elif not disk.path:
             yield Problem("no-path", f"No location is selected for {disk.name} of {machine.name}.")
-        elif disk.key in taken or names[disk.path.lower()] > 1:
+        elif disk.key in attached or disk.key in cluster.detached_disks or names[disk.path.lower()] > 1:
             yield file_exists(disk)
         elif disk.kind is DiskKind.DIFFERENCING and not _has_parent(cluster, disk, own_paths):
             text = f"{disk.name} of {machine.name} depends on {one_line(disk.parent) or 'a file'}, which is missing."

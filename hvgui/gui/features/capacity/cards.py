@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtCore import QSize, QStringListModel, Qt, Signal
 from PySide6.QtGui import QPaintEvent
 from PySide6.QtWidgets import QAbstractButton, QComboBox, QSizePolicy, QWidget
 
@@ -78,6 +78,8 @@ class RoomCard(Panel):
         self._names: list[str] = []
         self._size: NewVmSize | None = None
         self.vms = with_name(QComboBox(self), "like", tr("Room for more VMs like"))
+        self._name_model = QStringListModel(self)  # The usual one makes an item for each of thousands of VMs.
+        self.vms.setModel(self._name_model)
         self.vms.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToMinimumContentsLengthWithIcon)
         self.vms.setMinimumContentsLength(8)
         self.vms.activated.connect(self._choose)
@@ -102,8 +104,7 @@ class RoomCard(Panel):
         names = [size.text for size in sizes] + [vm.name for vm in vms]
         if names != self._names:
             self._names = names
-            self.vms.clear()
-            self.vms.addItems(names)
+            self._name_model.setStringList(names)
         index = -1
         if like is not None and like in self._likes:
             index = self._likes.index(like)

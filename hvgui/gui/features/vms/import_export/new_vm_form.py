@@ -219,7 +219,12 @@ class NewVmForm(JobForm):
         targets = best_first(rated)
         if self._target is None or self._target not in cluster.nodes:
             self._target = next((target.node for target in targets), None)
-        self.targets.show_rows([self._row_of(cluster, target) for target in targets], self._target)
+        rows = []
+        for target in targets:
+            rows.append(self._row_of(cluster, target))
+            yield
+        self.targets.show_rows(rows, self._target)
+        yield
 
     def _row_of(self, cluster: Cluster, target: Target) -> TargetRow:
         """A node without a problem gets one short line, so that four fit. Its tooltip has the rest."""

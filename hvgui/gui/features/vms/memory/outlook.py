@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import islice
 from typing import TYPE_CHECKING
 
@@ -21,7 +22,7 @@ from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.model.job_forecast import JobForecast
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import Metric, PreviewQuestion
+from hvgui.lab.forecasts.preview import Metric, Preview, PreviewQuestion
 from hvgui.requests.conditions.memory import takes_more_memory
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
@@ -199,19 +200,14 @@ class MemoryOutlook:
     def ahead(self, column: str, row: int) -> Line:
         """Return a line of the forecast on the lab's clock, from now on."""
         preview = self.forecast.preview
-        times, values = self.forecast.line((column, row))
-        if preview is None or not len(times):
+        if preview is None or (column, row) not in preview.values:
             return EMPTY_LINE
+        start_seconds = self.forecast.start_seconds
         if not self.is_hypothetical:
             # This future has already begun, whereas that of a draft always begins now.
-            times = preview.seconds + in_seconds(preview.asked_ns)
-        if times[-1] <= self.now_seconds:
-            return EMPTY_LINE  # A fast clock has overtaken it.
-        first = max(0, int(times.searchsorted(self.now_seconds, "right")) - 1)
-        if self.draft.restarted_vms:
-            return times[first:], values[first:]
-        end = int(times.searchsorted(self.now_seconds + _AHEAD_SECONDS, "right"))
-        return times[first:end], values[first:end]
+            start_seconds = in_seconds(preview.asked_ns)
+        times, points = _times_ahead(preview, start_seconds, self.now_seconds, is_whole=bool(self.draft.restarted_vms))
+        return times, preview.values[column, row][points]
 
     def path_of(self, vm: VirtualMachine) -> MemoryPath:
         """Return the course of a VM's memory while it's on its node, without the time of a restart."""
@@ -254,3 +250,16 @@ class MemoryOutlook:
         if began_seconds is None:
             began_seconds = self.now_seconds
         return began_seconds, began_seconds + self.restart_seconds
+
+
+@lru_cache(maxsize=1)
+def _times_ahead(preview: Preview, start_seconds: float, now_seconds: float, *, is_whole: bool) -> tuple[Column, slice]:
+    """Return the times of a forecast from now on, and which of its points they are. An answer asks for each VM."""
+    times = preview.seconds + start_seconds
+    if not len(times) or times[-1] <= now_seconds:
+        return times[:0], slice(0)  # A fast clock has overtaken it.
+    first = max(0, int(times.searchsorted(now_seconds, "right")) - 1)
+    end = len(times)
+    if not is_whole:
+        end = int(times.searchsorted(now_seconds + _AHEAD_SECONDS, "right"))
+    return times[first:end], slice(first, end)

@@ -27,7 +27,7 @@ def dialog_of_job(job: AddDiskJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase. The window responds between the steps."""
     form = AddDiskForm(context, job.vm.id, reaches_guest=job.backend.is_simulated)
     yield form
-    form.complete()
+    yield from form.build()
     yield None
     graphs = AddDiskGraphs(job)
     yield graphs

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from contextlib import suppress
 
 from msgspec.structs import replace
@@ -37,7 +38,7 @@ from hvgui.gui.widgets.forms.section import Section
 from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.requests.checks.added_disk_warnings import can_replicate_new_disks
-from hvgui.requests.checks.disk_plan import free_disk_name
+from hvgui.requests.checks.disk_plan import attached_files, free_disk_name
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.guest_disks import guest_problems
 
@@ -72,10 +73,11 @@ class AddDiskForm(FormPage):
         self._wanted_format = True
         self.volumes = VolumeChooser(max_rows=4)
         self._about_file = Explanation(self._file_description, name="about the file")
-        self._field_rows = form_of((*self._disk_rows(), *self._guest_rows()), self)
 
-    def complete(self) -> None:
-        """Add the remaining rows. Qt takes too long to style all fields in one step."""
+    def build(self) -> Iterator[None]:
+        """Add the rows in steps, because Qt takes too long to style all fields in one."""
+        self._field_rows = form_of((*self._disk_rows(), *self._guest_rows()), self)
+        yield
         self.more = Section(tr("More options"), "more options", self._more_rows())
         self.steps = StepList(self)
         state = Explanation(self._state_text, name="vm state", role="")
@@ -83,6 +85,11 @@ class AddDiskForm(FormPage):
         self.narrow_lists()
         self.begins_at = self["disk size"]
         self.show_steps(False)
+        yield
+        # The first draft needs both, and the results are kept.
+        attached_files(self.cluster)
+        yield
+        ranked_places(self.cluster, self.vm, self.entry.needed_bytes)
 
     @property
     def cluster(self) -> Cluster:
