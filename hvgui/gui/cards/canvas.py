@@ -24,8 +24,8 @@ MOVE_SECONDS, FLASH_SECONDS = 0.2, 0.5
 _FRAME_MS, _DOTS_MS = 16, 33
 _MAX_REDRAWN = 5
 """Maximum number of small cards redrawn per frame. Others show their previous picture for a few more frames."""
-_MAX_FIRST_DRAWN = 24
-"""The same for small cards that have no picture yet. Others are blank until one of the next frames."""
+_MAX_FIRST_DRAWN = 16
+"""The same for small cards without a picture of their size. Others are blank or stretched for a few more frames."""
 _MAX_MOVING = 200
 """If more tiles move at once, they jump."""
 
@@ -242,8 +242,10 @@ class CardsCanvas(PaintedChart):
             old, picture = self._drawn.get(node, (None, None))
             fits = old is not None and old.rect.size() == placed.rect.size()
             is_current = old is not None and fits and old.rects is placed.rects and old.card == placed.card
-            if picture is None and is_small and Pacing.is_on and redrawn >= _MAX_FIRST_DRAWN:
+            if not fits and is_small and Pacing.is_on and redrawn >= _MAX_FIRST_DRAWN:
                 painter.fillRect(placed.rect, self.inks.card)
+                if picture is not None:
+                    painter.drawPixmap(placed.rect.toRect(), picture)
                 self._is_behind = True
                 continue
             has_time = redrawn < _MAX_REDRAWN or not is_small

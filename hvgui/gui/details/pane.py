@@ -26,7 +26,7 @@ from hvgui.gui.model.objects import (
     Ref,
     exists,
 )
-from hvgui.gui.model.scheduling import importing
+from hvgui.gui.model.scheduling import importing, importing_in_parts
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.record_table import RecordTable
@@ -259,13 +259,20 @@ class DetailsPane(QWidget):
         yield from importing("hvgui.gui.details.summary_tab", "hvgui.gui.details.properties", "hvgui.gui.details.tiles")
         self.summary.ensurePolished()
         yield
-        for build in (self._snapshots_tab, self._disks_tab, partial(self._table, VM_TABLE)):
-            if self.tabs.indexOf(tab := build()) < 0:
-                tab.hide()
+        self._hide_unless_listed(self._table(VM_TABLE))  # A node has it too.
+        yield
+        yield from importing_in_parts("hvgui.gui.features.vms.checkpoints.tab")
+        for build in (self._snapshots_tab, self._disks_tab):
+            self._hide_unless_listed(build())
             yield
+
+    def _hide_unless_listed(self, tab: QWidget) -> None:
+        if self.tabs.indexOf(tab) < 0:
+            tab.hide()
 
     def building_cluster_tabs(self) -> Iterator[None]:
         """Build and style the pages of Health and Capacity in steps. They calculate nothing until they are shown."""
+        yield from self.capacity.building()
         for tab in (self.health, self.capacity):
             page = tab.page
             yield

@@ -281,10 +281,23 @@ def importing_in_parts(module: str, begun: set[str] | None = None) -> Iterator[N
     if module in sys.modules or module in begun:
         return
     begun.add(module)
-    for name in _names_in(module):
-        if name.startswith("hvgui."):
-            yield from importing_in_parts(name, begun)
+    for name in _imports_of(module):
+        yield from importing_in_parts(name, begun)
     yield from importing(module)
+
+
+def _imports_of(module: str) -> Iterator[str]:
+    """Yield the modules of hvgui that a module imports, also with `from package import module`."""
+    import pkgutil  # noqa: PLC0415  not before the first paint
+
+    names = _names_in(module)
+    for name in names:
+        if not name.startswith("hvgui."):
+            continue
+        yield name
+        for member in pkgutil.iter_modules(getattr(sys.modules.get(name), "__path__", ())):
+            if member.name in names:
+                yield f"{name}.{member.name}"
 
 
 def _names_in(module: str) -> tuple[str, ...]:

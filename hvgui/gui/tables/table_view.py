@@ -112,15 +112,16 @@ class TableView(QTreeView):
     def choose(self, keys: Iterable[Hashable]) -> None:
         """Select the rows with these keys, if they are visible."""
         selection = QItemSelection()
-        indexes = [index for index in map(self._model.index_of, keys) if index.isValid()]
+        rows = [row for row in map(self._model.row_of, keys) if row is not None]
         # Qt compares each range with every other one, so neighbors are joined.
-        for first, last in runs_of({index.row() for index in indexes}):
+        for first, last in runs_of(set(rows)):
             selection.select(self._model.index(first, 0), self._model.index(last, 0))
         flags = QItemSelectionModel.SelectionFlag
         self.selectionModel().select(selection, flags.ClearAndSelect | flags.Rows)
-        if indexes:
-            self.selectionModel().setCurrentIndex(indexes[0], flags.NoUpdate)
-            self.scrollTo(indexes[0])
+        if rows:
+            current = self._model.index(rows[0], 0)
+            self.selectionModel().setCurrentIndex(current, flags.NoUpdate)
+            self.scrollTo(current)
 
     def chosen_rows(self) -> tuple[Any, ...]:
         """The selected rows in their order."""

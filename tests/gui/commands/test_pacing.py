@@ -153,22 +153,29 @@ def test_modules_are_imported_one_by_one_with_what_they_need_first(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     sources = {
-        "top": "import hvgui.middle\nfrom hvgui.bottom import VALUE\ndef later():\n    import hvgui.unused",
+        "top": (
+            "from hvgui.folder import side\nimport hvgui.middle\nfrom hvgui.bottom import VALUE\n"
+            "def later():\n    import hvgui.unused"
+        ),
         "middle": "import hvgui.bottom\nif not __name__:\n    import hvgui.top",
         "bottom": "VALUE = 1",
         "unused": "",
+        "folder.side": "",
     }
+    (tmp_path / "folder").mkdir()
+    (tmp_path / "folder" / "__init__.py").touch()
     for name, source in sources.items():
-        (tmp_path / f"{name}.py").write_text(source, encoding="utf-8")
+        (tmp_path / f"{name.replace('.', '/')}.py").write_text(source, encoding="utf-8")
     monkeypatch.setattr(hvgui, "__path__", [*hvgui.__path__, str(tmp_path)])
     try:
         steps = scheduling.importing_in_parts("hvgui.top")
         imported = [[name for name in sources if f"hvgui.{name}" in sys.modules] for _ in steps]
     finally:
-        for name in sources:
+        for name in (*sources, "folder"):
             sys.modules.pop(f"hvgui.{name}", None)
             vars(hvgui).pop(name, None)
-    assert imported == [["bottom"], ["middle", "bottom"], ["top", "middle", "bottom"]]
+    added = [set(after) - set(before) for before, after in pairwise([[], *imported])]
+    assert added == [set(), {"folder.side"}, {"bottom"}, {"middle"}, {"top"}]
 
 
 @pytest.mark.thorough

@@ -124,3 +124,10 @@ def test_canceled_question_rests_until_the_next_change(owner: Owner, stand_in: S
     stand_in.command("Crash NODE1")
     owner.bridge.tick()
     assert len(owner.sent) == 2
+
+
+def test_answer_does_not_wait_for_the_next_tick(owner: Owner, qtbot: QtBot) -> None:
+    owner.bridge.findChild(QTimer, "bridge tick").setInterval(3_600_000)
+    owner.bridge.start()
+    owner.sent[-1].set_result("soon")
+    qtbot.waitUntil(lambda: owner.heard == ["soon"])

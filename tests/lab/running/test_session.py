@@ -7,6 +7,7 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from pathlib import Path
+from queue import SimpleQueue
 from typing import Any
 
 import platformdirs
@@ -261,3 +262,12 @@ def test_arrangement_is_recovered_with_a_lab(session: Session, path: Path, tmp_p
     again = Session.open(tmp_path / "recovered.hvlab")
     assert again.arrangement == "mine"
     again.close()
+
+
+def test_end_of_a_skip_is_announced_once_with_its_last_frame(session: Session) -> None:
+    reached_ns: SimpleQueue[int] = SimpleQueue()
+    session.on_skip_ended = lambda: reached_ns.put(session.drain()[-1].time_ns)
+    session.start()
+    for moment_ns in (300 * 10**9, 400 * 10**9):
+        session.skip_to(moment_ns)
+        assert reached_ns.get(timeout=PATIENCE_SECONDS) == moment_ns

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 from concurrent.futures import Future
 from functools import partial
 from itertools import pairwise
@@ -55,7 +56,7 @@ class CapacityPage(QWidget):
     """The contents of the Capacity tab. Its answer scrolls in a small window, so that the options stay in view."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
-        """`tab_bar` comes before it in the order of the Tab key."""
+        """`tab_bar` comes before it in the order of the Tab key. Call `build` next."""
         super().__init__(parent)
         self._context = context
         self._bridge = cluster_view.bridge
@@ -69,7 +70,10 @@ class CapacityPage(QWidget):
         self._is_card_chosen = False
         """Otherwise the chart shows what runs out first."""
         self.scroll_area = ScrollArea(self)
-        self._build(QWidget(self.scroll_area.viewport()))
+
+    def build(self) -> Iterator[None]:
+        """Create and connect the widgets in steps."""
+        yield from self._create_widgets(QWidget(self.scroll_area.viewport()))
         self.answers.changed.connect(self.refresh)
         self._health.changed.connect(self._follow_caveat)
         for card in self.cards:
@@ -85,13 +89,14 @@ class CapacityPage(QWidget):
         self.options.save.clicked.connect(self._ask_file)
         self.options.try_it.clicked.connect(self._try_option)
 
-    def _build(self, sheet: QWidget) -> None:
+    def _create_widgets(self, sheet: QWidget) -> Iterator[None]:
         # The picture is filled in its final place, because Qt would style everything in it again after a move.
         picture = QWidget(sheet)
         self.answer = AnswerView(sheet, "capacity answer", picture)
         self._column = QWidget(picture)
         self.cards = [ResourceCard(key, tr(title), self._column) for key, title in _CARDS.items()]
         self.room = RoomCard(self._column)
+        yield
         self.chart_panel = ChartPanel(picture)
         self._column.setLayout(vbox(*((card, 1) for card in (*self.cards, self.room)), margins=0, spacing=6))
         picture.setLayout(hbox(self._column, (self.chart_panel, 1), margins=0, spacing=10))
@@ -104,7 +109,9 @@ class CapacityPage(QWidget):
         self.answer.details.row.addStretch(1)
         self.answer.details.row.addWidget(self.add_readings)
         self.answer.details.row.addWidget(self.spare_for)
+        yield
         self.options = OptionsPanel(self.answers, self)
+        yield
         sheet.setLayout(vbox(self.answer, margins=(_EDGE, _GAP, _EDGE, 0)))
         self.scroll_area.set_content(sheet)
         below = hbox(self.options, margins=(_EDGE, 0, _EDGE, _GAP))

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from PySide6.QtGui import QFocusEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.commands.opens import built
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
@@ -29,6 +31,7 @@ class CapacityTab(PageGround):
         self._view = cluster_view
         self._tab_bar = tab_bar
         self._page: CapacityPage | None = None
+        self._steps: Iterator[None] = iter(())
         # Qt wouldn't activate a layout that is only set while the tab is being shown.
         self._column = vbox(margins=0)
         self.setLayout(self._column)
@@ -36,11 +39,24 @@ class CapacityTab(PageGround):
     @property
     def page(self) -> CapacityPage:
         """Its contents."""
+        page = self._begun_page()
+        built(self._steps)
+        return page
+
+    def building(self) -> Iterator[None]:
+        """Build the page in steps. If it's needed meanwhile, the rest is built at once."""
+        self._begun_page()
+        for _ in self._steps:  # `yield from` would close the steps if this is abandoned.
+            yield
+
+    def _begun_page(self) -> CapacityPage:
         if self._page is None:
             from hvgui.gui.features.capacity.page import CapacityPage  # noqa: PLC0415  not before it is wanted
 
             self._page = CapacityPage(self._context, self._view, self._tab_bar, self)
+            self._page.hide()
             self._column.addWidget(self._page)
+            self._steps = self._page.build()
         return self._page
 
     def redraw(self) -> None:

@@ -49,7 +49,7 @@ _GEOMETRY_KEY = "migrate/window"
 _LARGEST_AT_FIRST = QSize(1_400, 940)
 _SHARE_OF_SCREEN = 0.87
 _SHARE_OF_LEFT_SIDE = 0.31
-_NODES_PER_STEP = 6
+_NODES_PER_STEP = 3
 
 
 def migrate_dialog(vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None, context: CommandContext) -> Steps:
@@ -73,7 +73,9 @@ def _building(job: MigrateJob, kind: TaskKind, target: NodeId | None, context: C
     if form.rates_in_steps and job.phase is JobPhase.DRAFTING:
         yield from islice(form.rating(), 0, None, _NODES_PER_STEP)
         yield None
-    return MigrateDialog(context, job, page)
+    graphs = MigrationGraphs(job.bridge)
+    yield graphs
+    return MigrateDialog(context, job, page, graphs)
 
 
 class MigrateDialog(JobDialog[MigrateJob]):
@@ -82,8 +84,8 @@ class MigrateDialog(JobDialog[MigrateJob]):
     page: MigratePage
     remembers_size = True
 
-    def __init__(self, context: CommandContext, job: MigrateJob, page: MigratePage) -> None:
-        self.graphs = MigrationGraphs(job.bridge)
+    def __init__(self, context: CommandContext, job: MigrateJob, page: MigratePage, graphs: MigrationGraphs) -> None:
+        self.graphs = graphs
         super().__init__(context, job, page, self.graphs)
         self._plain_brief = Brief("")
         self._brief_with_guesses = Brief("")

@@ -11,6 +11,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.rules.gaps import open_gaps
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
@@ -93,6 +94,8 @@ class MigrationPlanner(QObject):
         checks: list[CheckedRequest] = []
         requests: list[Migration] = []
         powershell: list[str] = []
+        if len(choices.vms) > FEW:
+            open_gaps(cluster)  # The dialog needs them for the draft, and most of the work is cached.
         for plan in planning(choices, cluster, cpu_shares(self._bridge.latest), self.draft.plans.values()):
             yield
             if plan is None:

@@ -26,9 +26,9 @@ from hvgui.requests.vms.memory_and_processors import SetMemory
 class DynamicMemoryDialog(JobDialog[MemoryJob]):
     """Changes the memory settings of one VM or several, and shows their effect in real time."""
 
-    def __init__(self, context: CommandContext, job: MemoryJob, form: MemoryForm) -> None:
+    def __init__(self, context: CommandContext, job: MemoryJob, form: MemoryForm, graphs: MemoryGraphs) -> None:
         self.form = form
-        self.graphs = MemoryGraphs(job.outlook, tr("Apply"))
+        self.graphs = graphs
         super().__init__(context, job, form, PictureArea(self.graphs))
         self.buttons.reserve_width([tr(RESTART_TEXT)])
         form.edited.connect(job.start_over)
@@ -95,4 +95,6 @@ def dialog_of_job(job: MemoryJob, context: CommandContext) -> Steps:
     yield trial
     form = MemoryForm(job, context, trial)
     yield form
-    return DynamicMemoryDialog(context, job, form)
+    graphs = MemoryGraphs(job.outlook, tr("Apply"))
+    yield graphs
+    return DynamicMemoryDialog(context, job, form, graphs)
