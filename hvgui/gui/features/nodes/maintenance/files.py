@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -17,7 +16,7 @@ from hvgui.exchange.reports.maintenance_report import maintenance_report
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
 from hvgui.gui.model.labels.validation import view_report
-from hvgui.gui.model.scheduling import result_if_ready
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, last_folder, save_at
 from hvgui.gui.widgets.form_dialog import FormDialog
@@ -52,7 +51,10 @@ class PlanFiles(QObject):
         """The report, while the message says that it was saved."""
         self.real_night: RealNight | None = None
         """The night from the transcript that was read. The report includes it."""
-        self._waiting_report: tuple[str, Future[NightComparison]] | None = None
+        self._report_path = ""
+        self._last_night = LiveQuery("last night for the report", bridge, self)
+        self._last_night.answered.connect(self._on_last_night)
+        self._last_night.failed.connect(self._on_last_night_failed)
         self.reading = BackgroundWork(self, "read transcript")
         self.reading.succeeded.connect(self.night_read)
         self.reading.raised.connect(self._on_unreadable)
@@ -60,7 +62,7 @@ class PlanFiles(QObject):
     @property
     def is_saving(self) -> bool:
         """Whether a report waits for the rehearsal of the last patch night."""
-        return self._waiting_report is not None
+        return self._last_night.is_busy
 
     def show_message(self, message: str, *, has_failed: bool = False, report: Path | None = None) -> None:
         """Replace the message."""
@@ -102,18 +104,17 @@ class PlanFiles(QObject):
         if no_night is not None:
             self._write_report(path, no_night)
             return
-        answer = self._bridge.session.compare_last_night()
-        self._waiting_report = path, answer
-        self._bridge.follow(answer, self._on_last_night)
-        self.show_message(tr("Rehearsing the last patch night for the report..."))
+        self._report_path = path
+        self._last_night.ask_once(self._bridge.session.compare_last_night, at_once=True)
+        if self.is_saving:
+            self.show_message(tr("Rehearsing the last patch night for the report..."))
 
-    def _on_last_night(self, answer: Future[NightComparison]) -> None:
-        if self._waiting_report is None or answer is not self._waiting_report[1]:
-            return
-        path = self._waiting_report[0]
-        self._write_report(path, result_if_ready(answer))
-        self._waiting_report = None
+    def _on_last_night(self, last_night: NightComparison | None) -> None:
+        self._write_report(self._report_path, last_night)
         self.changed.emit()
+
+    def _on_last_night_failed(self) -> None:
+        self._on_last_night(None)
 
     def _write_report(self, path: str, last_night: NightComparison | None) -> None:
         self._bridge.tick()
