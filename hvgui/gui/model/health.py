@@ -19,7 +19,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.question_thread import GiveWay, ask_on_thread
+from hvgui.gui.model.question_thread import MAX_VMS_ON_THREAD, GiveWay, ask_on_thread
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
@@ -34,8 +34,6 @@ _AFTER_DRIFT_MS, _DRIFT_PAUSE_FACTOR = 180_000, 50
 """A followed cluster without a change is checked again after this time, or this many times as long as that took."""
 _PAUSE_FACTOR = 8
 """Unless the user has changed something, the next look waits this many times as long as the last one took."""
-_MAX_VMS_ON_THREAD = 500
-"""A thread answers before a process has even started, but a long calculation on it would slow the window down."""
 
 
 class Depth(enum.IntEnum):
@@ -143,7 +141,7 @@ class HealthMonitor(QObject):
     def _begin_look(self) -> Future[HealthReport]:
         bridge = self._bridge
         self._looked_at = time.monotonic()
-        if len(bridge.cluster.vms) > _MAX_VMS_ON_THREAD:
+        if len(bridge.cluster.vms) > MAX_VMS_ON_THREAD:
             return bridge.session.first_look()
         return ask_on_thread(partial(_look_at, bridge.cluster.fork(), bridge.time_ns))
 

@@ -16,6 +16,9 @@ from hvgui.lab.workers.pacing import DutyCycle
 
 _T = TypeVar("_T")
 
+MAX_VMS_ON_THREAD = 500
+"""A thread answers before a process has even started, but a long calculation on it would slow the window down."""
+
 GiveWay = Callable[..., None]
 """Call this between the steps of a question. It lets the window work, and raises if the answer is no longer wanted."""
 

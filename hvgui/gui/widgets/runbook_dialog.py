@@ -18,6 +18,7 @@ from hvgui.exchange.runbook.plan_text import interruption_cell
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
+from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
@@ -32,23 +33,27 @@ from hvgui.gui.widgets.form_dialog import WIDE_SIZE, FormDialog
 from hvgui.gui.widgets.forms.fields import Field
 from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
-from hvgui.gui.widgets.worker_thread import FileJob
+from hvgui.gui.widgets.worker_thread import FileJob, calculate_for
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.lab.batch.runbook_making.replay import Watcher
 from hvgui.lab.messages.errors import LabError
+from hvgui.lab.running import worker_calls
+
+_PROGRESS_STEPS = 1_000
 
 
 class RunbookPage(FilePage):
-    """The page that saves a runbook. It first finds the steps, by calling `read` on a worker thread."""
+    """The page that saves a runbook. It first finds the steps, by calling `read` in the background."""
 
     form_width = 340
     opening_size = WIDE_SIZE
 
     def __init__(
-        self, lab: Path, cluster: str, read: Callable[[Watcher], Runbook], about: str, folder: Path | None = None
+        self, bridge: Bridge, cluster: str, read: Callable[[Watcher], Runbook], about: str, folder: Path | None = None
     ) -> None:
         """`folder`: where to propose the file, instead of beside the lab."""
-        self._read = read
+        self._read = calculate_for(bridge, worker_calls.runbook, read)
+        lab = bridge.session.path
         self._report: Path | None = None
         self._runbook: Runbook | None = None
         self._nothing = tr("this lab has no steps to save")
@@ -73,7 +78,7 @@ class RunbookPage(FilePage):
     def _reading(self, watch: Watch) -> str:
         """Find the steps. Runs on the worker thread."""
         try:
-            self._runbook = self._read(lambda now, until, _: watch(int(now), int(until)))
+            self._runbook = self._read(lambda share: watch(round(share * _PROGRESS_STEPS), _PROGRESS_STEPS))
         except LabError as error:
             self._nothing = str(error).rstrip(".")
         return ""
@@ -184,7 +189,7 @@ def runbook_dialog(context: CommandContext) -> Steps:
     bridge = context.required_bridge
     read = partial(runbook_of, bridge.session.path, until_ns=bridge.time_ns)
     about = tr("Saves the steps of this lab as a script for the real cluster, with a printable list of its steps.")
-    page = RunbookPage(bridge.session.path, bridge.cluster.name, read, about)
+    page = RunbookPage(bridge, bridge.cluster.name, read, about)
     yield page
     dialog = FormDialog(page, context.parent)
     bridge.destroyed.connect(dialog.reject)

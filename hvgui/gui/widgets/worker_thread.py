@@ -6,7 +6,8 @@ import threading
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
-from typing import TYPE_CHECKING, Any
+from functools import partial
+from typing import TYPE_CHECKING, Any, TypeVar
 
 from PySide6.QtCore import QObject, Signal
 
@@ -15,7 +16,10 @@ from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from hvgui.exchange.vhd.writing import Watch
+    from hvgui.gui.model.bridge import Bridge
 
+_T = TypeVar("_T")
+_Data = TypeVar("_Data")
 _POLL_MS = 60
 
 FileJob = Callable[["Watch"], str]
@@ -33,6 +37,10 @@ class Channel:
     def report(self, news: object) -> None:
         """Report progress from the thread. Raises StoppedError if the work was canceled."""
         self.news.append(news)
+        self.raise_if_stopped()
+
+    def raise_if_stopped(self) -> None:
+        """Raise StoppedError if the work was canceled."""
         if self.is_stopped:
             from hvgui.exchange.vhd.errors import StoppedError  # noqa: PLC0415  the start page needs this module
 
@@ -152,6 +160,22 @@ class FileWork(BackgroundWork):
 
     def _raised(self, error: BaseException) -> None:
         self.ended.emit(error_sentence(error), False)
+
+
+def calculate_for(
+    bridge: Bridge,
+    work: Callable[[_Data, Callable[[float], None]], _T],
+    data: _Data,
+) -> Callable[[Callable[[float], None]], _T]:
+    """Return a function for a `BackgroundWork` that takes a progress callback, and does work that loads the lab.
+
+    A large lab is loaded in a process, because decoding it on a thread would hold the window.
+    """
+    from hvgui.gui.model.question_thread import MAX_VMS_ON_THREAD  # noqa: PLC0415  the start page needs this module
+
+    if len(bridge.cluster.vms) > MAX_VMS_ON_THREAD:
+        return partial(bridge.session.wait_for_worker, work, data)
+    return partial(work, data)
 
 
 def error_sentence(error: BaseException) -> str:

@@ -335,8 +335,9 @@ def vm_row(sample: MetricsSample) -> Steps:
     for index, (name, _) in enumerate(QUANTITIES):
         column = getattr(sample, name)
         row[index, : len(column)] = column + 1 if index == OWNER else column
-    steps = np.minimum(np.maximum(row / _STEPS, 0.0), 2.0**31 - 1.0)
-    return np.rint(steps).astype(np.int32)
+    limited = np.minimum(np.maximum(row / _STEPS, 0.0), 2.0**31 - 1.0)
+    steps: Steps = np.rint(limited).astype(np.int32)
+    return steps
 
 
 class VmChunk(TimedRows):

@@ -9,7 +9,7 @@ from __future__ import annotations
 import threading
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
-from concurrent.futures import Executor, Future
+from concurrent.futures import Executor, Future, wait
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
@@ -56,6 +56,7 @@ if TYPE_CHECKING:
 _T = TypeVar("_T")
 _Data = TypeVar("_Data")
 _WorkOn = Callable[[_Data, Callable[[float], None]], _T]
+_PROGRESS_SECONDS = 0.02
 
 
 class QuestionsOnCopies(ABC):
@@ -269,6 +270,22 @@ class QuestionsOnCopies(ABC):
     def replay_fraction(self) -> float:
         """Return the progress of the newest lab of a replay, or else of the newest advice, 0..1."""
         return self._replay_labs.fraction or self._replays.fraction or 0.0
+
+    def wait_for_worker(self, work: _WorkOn[_Data, _T], data: _Data, on_progress: Callable[[float], None]) -> _T:
+        """Return what `work` returns in a worker process. This blocks, so call it on a thread.
+
+        `on_progress` is called often, and cancels the work by raising an exception.
+        """
+        calculation = self._pool.beside(work, data)
+        try:
+            while not calculation.future.done():
+                on_progress(calculation.fraction() or 0.0)
+                wait([calculation.future], _PROGRESS_SECONDS)
+        except Exception:
+            calculation.cancel()
+            calculation.future.cancel()
+            raise
+        return calculation.future.result()
 
     def _close_runners(self) -> None:
         for runner in (self._study_runner, self._plan_runner):

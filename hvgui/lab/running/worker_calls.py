@@ -7,7 +7,7 @@ Each imports its code when it is called, so that a lab opens without the modules
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 from hvgui.engine.saving import saved_world
 
 if TYPE_CHECKING:
+    from hvgui.cluster.records.past_readings import Readings
     from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport
     from hvgui.cluster.results.failure_preview import FailurePreview
     from hvgui.cluster.results.night_comparison import NightComparison
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
         WhatIfOutcome,
     )
     from hvgui.cluster.values.ids import NodeId, VmId
+    from hvgui.exchange.runbook.plan import Runbook
     from hvgui.lab.forecasts.migration_remedies import MigrationRemedy, Migrations
     from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
     from hvgui.lab.messages.frames import JobEnds, Milestones
@@ -181,6 +183,19 @@ def replay_lab(
     from hvgui.lab.replay.answers import write_replay_lab
 
     return write_replay_lab(source, on_progress, question, order, path)
+
+
+def runbook(read: Callable[[Callable[[float, float, str], None]], Runbook], on_progress: ProgressCallback) -> Runbook:
+    """Return the runbook that `read` makes. It is given a `Watcher`."""
+    return read(lambda done, whole, _clock: on_progress(done / whole if whole else 0.0))
+
+
+def readings(lab_file: Path, on_progress: ProgressCallback, *, stored: Readings) -> Readings:
+    """Return the readings of a lab, given those that its cluster has."""
+    from hvgui.lab.file.first_state import readings_of_lab
+
+    on_progress(0.0)
+    return readings_of_lab(stored, lab_file)
 
 
 def recovery(data: bytes, on_progress: ProgressCallback, vms: Sequence[VmId]) -> RecoveryForecast:

@@ -11,9 +11,11 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
+from hvgui.gui.model import question_thread
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
+from hvgui.lab.batch import runbook
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import SetNotes
@@ -44,6 +46,29 @@ def test_completed_steps_are_saved_as_a_runbook(
     script = (tmp_path / "night.ps1").read_text("utf-8-sig")
     assert "Set-VM -Notes 'Ask the accountants first.'" in script and "'Ask first.'" not in script
     assert "<h2>Plan</h2>" in (tmp_path / "night.html").read_text("utf-8")
+    dialog.reject()
+
+
+@pytest.mark.thorough
+def test_steps_of_a_large_lab_are_found_in_a_worker(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(question_thread, "MAX_VMS_ON_THREAD", 0)
+    app = furnished(small_record(profile=PROFILES["2019"]))
+    bridge = app.window.context.bridge
+    assert bridge is not None
+    run_command(app, "file.save-runbook")
+    (dialog,) = (each for each in app.window.findChildren(FormDialog) if each.isVisible())
+    qtbot.waitUntil(lambda: "has no steps for a runbook" in dialog.page.answer.text)
+    dialog.reject()
+
+    bridge.submit(SetNotes(VmId(0), "Ask first."))
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].notes == "Ask first.")
+    monkeypatch.setattr(runbook, "history_parts", None)  # A thread of this process would fail now.
+    run_command(app, "file.save-runbook")
+    (dialog,) = (each for each in app.window.findChildren(FormDialog) if each.isVisible())
+    qtbot.waitUntil(lambda: not dialog.page.why_not())
+    assert dialog.page.steps.value == (1,)
     dialog.reject()
 
 

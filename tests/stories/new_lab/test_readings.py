@@ -16,6 +16,7 @@ from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChan
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy
 from hvgui.gui.features.new_lab.readings_dialog import ReadingsPage
+from hvgui.gui.model import question_thread
 from hvgui.gui.model.labels.pool_states import drives_text, pool_text
 from hvgui.gui.shell.application import Application
 from user_actions import cluster_of, label_text, press, run_command, visible_page, visible_widget
@@ -72,9 +73,14 @@ def test_december_is_kept_as_a_reading_undone_and_added_again(
 
 
 @pytest.mark.thorough
+@pytest.mark.parametrize("max_vms_on_thread", [500, 0])
 def test_lab_of_an_earlier_version_has_its_first_state_as_a_reading(
-    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
+    qtbot: QtBot,
+    furnished: Callable[[ClusterRecord], Application],
+    monkeypatch: pytest.MonkeyPatch,
+    max_vms_on_thread: int,
 ) -> None:
+    monkeypatch.setattr(question_thread, "MAX_VMS_ON_THREAD", max_vms_on_thread)
     app = furnished(replace(read_inventory(INVENTORIES / "november.json").record, readings=Readings()))
     run_command(app, "file.readings")
     readings = visible_widget(app, ReadingsPage)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -31,11 +32,11 @@ from hvgui.gui.widgets.controls import (
 from hvgui.gui.widgets.file_dialogs import ask_files
 from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage
 from hvgui.gui.widgets.forms.lists import listing, set_up_listing
-from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
-from hvgui.lab.file.first_state import readings_of_lab
+from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, calculate_for, error_sentence
 from hvgui.lab.importing.further_readings import FoundReadings, read_more
 from hvgui.lab.incidents.imported_logs import prepare_logged_account
 from hvgui.lab.messages.errors import LabError
+from hvgui.lab.running import worker_calls
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
@@ -135,9 +136,9 @@ class ReadingsPage(AnswerPage):
         self.work.succeeded.connect(self._on_loaded)
         self.work.raised.connect(self._on_error)
         stored = bridge.cluster.readings
-        path = bridge.session.path
         if stored.own is None:
-            self._begin(lambda _: readings_of_lab(stored, path), files=0)
+            read = calculate_for(bridge, partial(worker_calls.readings, stored=stored), bridge.session.path)
+            self._begin(lambda channel: read(lambda _: channel.raise_if_stopped()), files=0)
         else:
             self._on_loaded(stored)
 

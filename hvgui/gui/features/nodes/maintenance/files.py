@@ -89,7 +89,7 @@ class PlanFiles(QObject):
             end_ns=forecast.end_ns,
         )
         about = tr("Saves this plan as a script for the real cluster, with a printable list of its steps.")
-        page = RunbookPage(bridge.session.path, forecast.cluster, read, f"{about} {reminder}".rstrip(), last_folder())
+        page = RunbookPage(bridge, forecast.cluster, read, f"{about} {reminder}".rstrip(), last_folder())
         FormDialog(page, self._dialog).open()
 
     def ask_for_report(self) -> None:
