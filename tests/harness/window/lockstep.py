@@ -40,7 +40,7 @@ _STEP_SECONDS = 0.25
 """The real time that a step stands for. The clock moves by this times its speed, and shorter timers fire."""
 _FULL_SPEED = 1_000.0
 """What "as fast as possible" stands for."""
-_ENGINE_SECONDS, _MAX_REST_MS = 0.004, 15
+_ENGINE_SECONDS, _MAX_PAUSE_MS = 0.004, 15
 _MAX_EXCHANGES = 5
 """A window that keeps asking the engine has caught up after this many answers."""
 _MAX_TURNS = 1_000
@@ -247,7 +247,7 @@ class LockstepBot(QtBot):
         """Wait until the callback returns True, or None without a failed assertion."""
         __tracebackhide__ = True
         patience = Patience()
-        rest_ms = 1
+        pause_ms = 1
         while True:
             self._catch_up(patience)
             failure = None
@@ -265,12 +265,12 @@ class LockstepBot(QtBot):
                 raise WaitedInVainError(f"Waited in vain: {reason}.\n{what_was_seen(callback)}") from failure
             if not is_at_work and _take_step():
                 patience.note_step()
-                rest_ms = 1
+                pause_ms = 1
                 QCoreApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete)
             else:
-                self.wait(rest_ms)
+                self.wait(pause_ms)
                 _hurry_finished_work()
-                rest_ms = min(2 * rest_ms, _MAX_REST_MS)
+                pause_ms = min(2 * pause_ms, _MAX_PAUSE_MS)
 
     def wait_for_answers(self) -> None:
         """Wait until the window shows the answers to all that it has asked in the background."""

@@ -118,14 +118,14 @@ class Tour:
     def _until(self, condition: Callable[[], object]) -> None:
         end = time.monotonic() + _PATIENCE_SECONDS
         QApplication.processEvents()
-        rest_ms = 1
+        pause_ms = 1
         while not condition():
             assert not self.app.faults.traces, "an error interrupted the wait"
             assert time.monotonic() < end, "waited in vain"
             loop = QEventLoop()
-            QTimer.singleShot(rest_ms, loop.quit)
+            QTimer.singleShot(pause_ms, loop.quit)
             loop.exec()
-            rest_ms = min(2 * rest_ms, 8)
+            pause_ms = min(2 * pause_ms, 8)
 
     def _windows(self) -> list[QWidget]:
         return [top for top in QApplication.topLevelWidgets() if top.isVisible() and top is not self.app.window]
