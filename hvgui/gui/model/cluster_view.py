@@ -53,7 +53,7 @@ from hvgui.requests.verdicts.assessment import assess
 _T = TypeVar("_T")
 REFRESH_MS = 200
 _REFRESHES_PER_METRICS = 3
-_FOLLOWED_REST_MS = 30_000
+_FOLLOWED_DEBOUNCE_MS = 30_000
 _AFFECT_COMMUNICATION = (Node, Link, Network, QuorumSettings, HeartbeatSettings)
 """Records that determine which nodes can communicate."""
 _AFFECT_VOTES = (*_AFFECT_COMMUNICATION, Lun, San, StoragePath, StoragePool, FactGaps)
@@ -194,7 +194,7 @@ class ClusterView(QObject):
 
     def debounce_ms(self, in_lab_ms: int) -> int:
         """Return how long an answer stays while only loads drift. A followed cluster is watched all day."""
-        return in_lab_ms if self.bridge.following is None else _FOLLOWED_REST_MS
+        return in_lab_ms if self.bridge.following is None else _FOLLOWED_DEBOUNCE_MS
 
     def start(self) -> None:
         """Start refreshing."""
