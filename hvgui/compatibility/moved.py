@@ -109,8 +109,9 @@ def with_old_arguments(module: ModuleType, name: str) -> Any:
 
 @cache
 def _adapted(module: ModuleType, name: str, present: Any) -> Any:
-    """Functions and methods are changed in place, so they stay the objects that others have imported, and can pickle.
+    """Return a function or class that also takes its old arguments.
 
+    Functions and methods are changed in place, so they stay the objects that others have imported, and can pickle.
     That can't be done to the call of a record or an abstract class. The program gets a stand-in for these.
     """
     for path, key in paths_in(module, OLD_KEYWORDS).items():
@@ -222,9 +223,10 @@ def _taking_old_keywords(keywords: dict[str, str], function: Callable[..., Any])
 def _signature_with_old_keywords(function: Callable[..., Any], keywords: dict[str, str]) -> inspect.Signature:
     """Return what `help` shows: the parameters with their released names, followed by today's names as keywords."""
     signature = inspect.signature(function)
-    today, old_names = signature.parameters, {new: old for old, new in keywords.items()}
-    released = [parameter.replace(name=old_names.get(name, name)) for name, parameter in today.items()]
-    renamed = [today[name].replace(kind=today[name].KEYWORD_ONLY, default=...) for name in old_names]
+    today = signature.parameters
+    old_by_new = {new: old for old, new in keywords.items()}
+    released = [parameter.replace(name=old_by_new.get(name, name)) for name, parameter in today.items()]
+    renamed = [today[name].replace(kind=inspect.Parameter.KEYWORD_ONLY, default=...) for name in old_by_new]
     return signature.replace(parameters=sorted((*released, *renamed), key=lambda parameter: parameter.kind))
 
 

@@ -104,14 +104,14 @@ def _count_vms(table: SourceTable, places: Mapping[ColumnMeaning, int], limit: V
     meanings = (ColumnMeaning.NAME, ColumnMeaning.HOST, ColumnMeaning.CLUSTER, ColumnMeaning.STATE)
     columns = [places.get(meaning) for meaning in meanings]
     template = places.get(ColumnMeaning.TEMPLATE)
-    headings = [text_in(table.headings, place) for place in columns]
+    name_heading, _, _, state_heading = (text_in(table.headings, place) for place in columns)
     stopped: set[tuple[str, str, str]] = set()
     for row in rows:
         name, host, cluster, state = (text_in(row, place) for place in columns)
-        if name and name != headings[0] and not is_total(name):
+        if name and name != name_heading and not is_total(name):
             vm = name.casefold(), host, cluster
             # Further rows of a VM can be its disks, without a state.
-            is_on = vm not in stopped and (not state or uses_memory(state, headings[3]) is True)
+            is_on = vm not in stopped and (not state or uses_memory(state, state_heading) is True)
             is_template = bool(flag_in(row, template))
             if is_template or not is_on:
                 stopped.add(vm)
@@ -140,6 +140,8 @@ class _RunningTotal:
 
 
 class _VmListReader:
+    """Turns the rows of one table into VMs, and asks where they can mean several things."""
+
     def __init__(self, title: str, table: SourceTable, places: Places, questions: TableQuestions) -> None:
         self._title = title
         self._table = table
@@ -222,10 +224,8 @@ class _VmListReader:
             return rows
         if names := [row.name for row in bare if row.name.count(" ") < _WORDS_OF_A_REMARK]:
             question = f"The row of {some_of(names)} has only a name. Are such rows VMs?"
-            if (
-                self._questions.ask("rows with only a name", question, ("vms", "unused"), "unused", BOTH).answer
-                == "vms"
-            ):
+            answer = self._questions.ask("rows with only a name", question, ("vms", "unused"), "unused", BOTH).answer
+            if answer == "vms":
                 bare = [row for row in bare if row.name.count(" ") >= _WORDS_OF_A_REMARK]
         for row in bare:
             self._findings.assumed("This row has no values. It was left out.", row.name[:40], Level.WARNING)
@@ -336,7 +336,8 @@ class _VmListReader:
         counts = [(row, vms_in_name(row.name, is_typed=is_typed)) for row in rows if row.count == 1]
         if several := [(row, count) for row, count in counts if count > 1]:
             names = [row.name for row, _ in several]
-            question = f"Does a name such as '{names[0]}' stand for one VM, or for several ({several[0][1]:,})?"
+            example, example_count = several[0]
+            question = f"Does a name such as '{example.name}' stand for one VM, or for several ({example_count:,})?"
             if self._questions.ask("names", question, ("one", "several"), "one", BOTH, vms=names).answer == "several":
                 for row, count in several:
                     vm_names = names_in(row.name)

@@ -181,7 +181,7 @@ def _failing_back(view: ClusterView, ref: Ref) -> Status | None:
 def shut_down(view: ClusterView) -> Status | None:
     """Report that the cluster was shut down on purpose, which isn't a loss of quorum. None if it wasn't."""
     since_ns = view.incidents.log.shut_down_ns
-    if since_ns is None or view.standing.active:
+    if since_ns is None or view.quorum_status.active:
         return None
     title = tr("The cluster was shut down at {moment}.", moment=clock_seconds(since_ns))
     coming = (node for node in view.cluster.nodes.values() if node.is_starting or node.state is NodeState.ISOLATED)

@@ -154,7 +154,7 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     cluster = view.cluster
     incidents = view.incidents
     outage = view.incidents.log.outage
-    has_quorum = bool(view.standing.active)
+    has_quorum = bool(view.quorum_status.active)
     doubtful = [node for node in cluster.nodes.values() if _is_in_doubt(node)]
     if outage is None or not (doubtful or _may_be_in_progress(view, outage)):
         if has_quorum or ref.kind is not Kind.CLUSTER:
@@ -338,7 +338,7 @@ def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: l
     if silent:
         until_ns = _next_event(view, silent, "node-removed", "quorum-lost")
         names = listed([node.name for node in silent])
-        if not view.standing.active:
+        if not view.quorum_status.active:
             wait_text = tr("The remaining nodes stop in {span}.", span=span(until_ns - now_ns)) if until_ns else ""
             yield wait_text, until_ns
         elif until_ns is None:
@@ -418,7 +418,7 @@ def _waits_of_vms(view: ClusterView, affected: AffectedVms) -> Iterator[_Wait]:
         if done_ns is not None and done_ns > now_ns:
             text = joined(text, tr("The last restart ends in {span}.", span=span(done_ns - now_ns)))
         yield text, done_ns
-    if affected.pending and view.standing.active:
+    if affected.pending and view.quorum_status.active:
         count = len(affected.pending)
         lead = tr("{count} VMs can't start yet.", count=f"{count:,}") if count > 1 else ""
         yield joined(lead, sentence(affected.pending[0])), None
@@ -456,7 +456,7 @@ def _without_quorum(view: ClusterView, open_repairs: OpenRepairs, texts: _Outage
         )
     has_stopped = not any(node.is_up for node in cluster.nodes.values())
     title = "The cluster has stopped because it lost quorum." if has_stopped else "The cluster has lost quorum."
-    cause = joined(texts.latest_failure, sentence(str(view.standing.tally)))
+    cause = joined(texts.latest_failure, sentence(str(view.quorum_status.tally)))
     effect = notes(texts.effect, rating=Rating.BAD)
     if waits:
         actions.append(skip_action())

@@ -319,7 +319,7 @@ def _cluster(cluster_view: ClusterView) -> tuple[Section, ...]:
     if sources := source_rows(cluster, cluster_view):
         sections.append((tr("Data sources"), sources))
     quorum = (
-        (tr("Quorum model"), tr(label(cluster_view.standing.model))),
+        (tr("Quorum model"), tr(label(cluster_view.quorum_status.model))),
         (tr("Heartbeats"), heartbeat_sentence(cluster)),
     )
     sections.append((tr("Quorum and heartbeats"), quorum))

@@ -96,7 +96,7 @@ def _cluster(cluster_view: ClusterView, _ref: Ref) -> StateLine:
         is_newest = cluster.readings.by_date[-1] == own
         template = "Read on {date}." if is_newest else "As of {date}; a later reading exists."
         rest = f"{rest} {tr(template, date=format_date(read))}"
-    if not cluster_view.standing.active:
+    if not cluster_view.quorum_status.active:
         return StateLine(rest, tr("Stopped."), "bad")
     isolated = [node.name for node in cluster.nodes.values() if node.isolated_since_ns is not None]
     if isolated:

@@ -29,7 +29,7 @@ PAST_SECONDS = 3600.0
 _MIN_ROWS = 3
 """Old measurements are sparse, so a longer time span is read to get enough points for a line."""
 _READ_AGAIN_SECONDS = 1800.0
-"""A long graph reads its recording again before the recent measurements cease to reach back to what it has read."""
+"""A long graph reads the file again this often, or a gap would open between that data and the recent values."""
 _DEBOUNCE_MS = 300
 """Delay before reading, because only the moment where the user stops matters."""
 _K = TypeVar("_K")

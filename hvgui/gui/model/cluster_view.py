@@ -152,7 +152,7 @@ class ClusterView(QObject):
         self._state_of = {vm.id: vm.state for vm in vms}
         self._nodes = {node.id: (node.place, node.is_member) for node in self.cluster.nodes.values()}
         self._isolated = {node.id for node in self.cluster.nodes.values() if node.isolated_since_ns is not None}
-        self._standing: QuorumStatus | None = None
+        self._quorum_status: QuorumStatus | None = None
         self._known: dict[Callable[[Cluster], Any], Any] = {}
         self.states = Counter(self._state_of.values())
         """Number of VMs in each state."""
@@ -167,11 +167,11 @@ class ClusterView(QObject):
         return self.bridge.latest
 
     @property
-    def standing(self) -> QuorumStatus:
+    def quorum_status(self) -> QuorumStatus:
         """The nodes that form the cluster, and their votes. Computed once for all callers."""
-        if self._standing is None:
-            self._standing = shown_quorum_status(self.cluster)
-        return self._standing
+        if self._quorum_status is None:
+            self._quorum_status = shown_quorum_status(self.cluster)
+        return self._quorum_status
 
     def of_hardware(self, ask: Callable[[Cluster], _T]) -> _T:
         """Return the cached result of a function of nodes, links and storage.
@@ -298,7 +298,7 @@ class ClusterView(QObject):
             else:
                 self._new.things = True
         if any(isinstance(record, _AFFECT_VOTES) for record in changes.records):
-            self._standing = None
+            self._quorum_status = None
             self._known.clear()
         if changes.removed_volumes or changes.removed_disks or changes.shared_volumes_enabled:
             self._new.things = True
@@ -346,7 +346,7 @@ class ClusterView(QObject):
     def _forget_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         """Forget removed nodes immediately: their pictures may be painted before the next refresh."""
         self._new.things = True
-        self._standing = None
+        self._quorum_status = None
         self._known.clear()
         for node in nodes:
             self._nodes.pop(node, None)

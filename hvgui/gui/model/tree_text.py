@@ -66,7 +66,7 @@ def state_text(cluster_view: ClusterView, ref: Ref) -> str:
         case Kind.LINK:
             return _link_text(cluster, ref)
         case Kind.CLUSTER:
-            return badge_text(cluster) if cluster_view.standing.active else tr("Stopped")
+            return badge_text(cluster) if cluster_view.quorum_status.active else tr("Stopped")
         case _:
             return _infrastructure_text(cluster_view, ref)
 
@@ -138,7 +138,7 @@ def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
             drawing = "folder" if ref.kind is Kind.FOLDER else "search"
             return (drawing, vms_tint(cluster_view, ref))
         case Kind.CLUSTER:
-            return ("sitemap", "accent" if cluster_view.standing.active else "bad")
+            return ("sitemap", "accent" if cluster_view.quorum_status.active else "bad")
         case _:
             return _infrastructure_icon(cluster_view, ref)
 

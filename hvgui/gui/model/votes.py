@@ -44,7 +44,7 @@ _REMARKS = {
 
 @dataclass(frozen=True)
 class Ballot:
-    """One voter of the diagram."""
+    """A node or the witness, as the diagram of votes shows it."""
 
     name: str
     state: str
@@ -58,14 +58,14 @@ class Ballot:
     """Name and tint of the icon."""
     ref: Ref | None = None
     """The object that it represents, or None for a share."""
-    in_short: str = ""
+    short_state: str = ""
     """Its state for a narrow box, if that differs."""
     is_known: bool = True
     """False: the import had to assume it, or the cluster doesn't answer."""
 
     @property
-    def words(self) -> str:
-        """The whole ballot in one line."""
+    def text(self) -> str:
+        """Return the name, the state and the vote in one line."""
         return f"{self.name}: {self.state}, {self.vote_text}"
 
 
@@ -73,7 +73,7 @@ class Ballot:
 class VoteCount:
     """All ballots, and a sentence with the result."""
 
-    standing: QuorumStatus
+    status: QuorumStatus
     ballots: tuple[Ballot, ...]
     sentence: str
     tone: str
@@ -89,20 +89,25 @@ def count_votes(cluster: Cluster, status: QuorumStatus) -> VoteCount:
             ballots[-1] = replace(ballots[-1], state=tr("Assumed"), drawing=("help", "muted"), is_known=False)
     if is_unanswered(cluster):
         ballots = [_as_unread(ballot) for ballot in ballots]
-    stated = quorum_statement(cluster)
+    statement = quorum_statement(cluster)
     sentence = quorum_status_text(cluster, status)
     # The count alone would look better than it is.
-    if stated.rating is Rating.UNKNOWN or stated.node is not None or (status.active and has_lost_witness(cluster)):
-        sentence = stated.sentence
-    is_at_risk = stated.rating is Rating.WARNING and not status.forced and _stops_with_one_node(cluster, status)
-    return VoteCount(status, tuple(ballots), sentence, (Rating.BAD if is_at_risk else stated.rating).value)
+    if (
+        statement.rating is Rating.UNKNOWN
+        or statement.node is not None
+        or (status.active and has_lost_witness(cluster))
+    ):
+        sentence = statement.sentence
+    is_at_risk = statement.rating is Rating.WARNING and not status.forced and _stops_with_one_node(cluster, status)
+    rating = Rating.BAD if is_at_risk else statement.rating
+    return VoteCount(status, tuple(ballots), sentence, rating.value)
 
 
 def _as_unread(ballot: Ballot) -> Ballot:
     # Only the cluster knows its members and their votes, whatever a node answers for itself.
     vote_text = tr("{vote} (last known)", vote=ballot.vote_text)
     return replace(
-        ballot, state=tr("Unknown"), in_short="", vote_text=vote_text, drawing=("help", "muted"), is_known=False
+        ballot, state=tr("Unknown"), short_state="", vote_text=vote_text, drawing=("help", "muted"), is_known=False
     )
 
 
@@ -117,15 +122,15 @@ def _node_ballot(cluster: Cluster, status: QuorumStatus, node: Node) -> Ballot:
     is_present = node.id in status.active if status.active else waits
     shown = as_shown(cluster, node)
     state = node_state(shown)
-    in_short = short_node_state(shown)
+    short_state = short_node_state(shown)
     drawing = node_look(shown)
     if status.active and not is_present and is_alive(cluster, node.id):
-        state = in_short = tr("Lost communication")
+        state = short_state = tr("Lost communication")
         drawing = ("server-off", "bad")
-    vote_text = (
-        tr("no vote in this model") if status.model is QuorumModel.DISK_ONLY else _vote_text(node.has_vote, is_present)
-    )
-    return Ballot(node.name, state, votes, votes and is_present, vote_text, drawing, node_ref(node.id), in_short)
+    vote_text = _vote_text(node.has_vote, is_present)
+    if status.model is QuorumModel.DISK_ONLY:
+        vote_text = tr("no vote in this model")
+    return Ballot(node.name, state, votes, votes and is_present, vote_text, drawing, node_ref(node.id), short_state)
 
 
 def _vote_text(has_vote: bool, is_present: bool) -> str:
@@ -185,7 +190,7 @@ def _ownership_text(cluster: Cluster, status: QuorumStatus) -> str:
 
 
 def quorum_status_text(cluster: Cluster, status: QuorumStatus) -> str:
-    """`2 of 3 votes, one more loss stops the cluster.`"""
+    """Return a sentence such as `2 of 3 votes, one more loss stops the cluster.`"""
     if status.forced:
         return tr("Running without quorum: {tally}.", tally=status.tally)
     if not status.active and status.tally.has_quorum and not knows_configuration(cluster, _isolated_members(cluster)):
@@ -230,7 +235,7 @@ def vote_of(cluster: Cluster, node: NodeId) -> str:
 
 @dataclass(frozen=True)
 class Survival:
-    """The failures that one quorum model survives."""
+    """A row of the table of quorum models: its votes, and how many nodes may fail with and without the witness."""
 
     model: QuorumModel
     votes: str
@@ -291,9 +296,10 @@ def _with_dynamic_quorum(row: Survival, nodes: int, others: int) -> Survival:
     if row.model is QuorumModel.DISK_ONLY or losses <= at_once:
         return row
     losses_allowed = tr("{at_once} at once, or {more} one after the other", at_once=row.with_witness, more=losses)
-    # The witness also helps with an odd number of nodes.
-    is_for_fixed_votes = row.model.has_witness and nodes % 2
-    return replace(row, with_witness=losses_allowed, remark="" if is_for_fixed_votes else row.remark)
+    # Here the witness also helps with an odd number of nodes, so the remark that it isn't needed goes.
+    if row.model.has_witness and nodes % 2:
+        row = replace(row, remark="")
+    return replace(row, with_witness=losses_allowed)
 
 
 def _survival(model: QuorumModel, nodes: int, others: int, best: QuorumModel) -> Survival:

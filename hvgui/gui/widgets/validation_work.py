@@ -41,8 +41,8 @@ class _ValidationProgress(PacedProgress):
     def ended(self, result: ValidationResult) -> None:
         self._channel.news.append(result)
 
-    def rest(self) -> None:
-        """Write the report. This can't be canceled."""
+    def yield_without_canceling(self) -> None:
+        """Pause for the window while the report is written, which can't be canceled."""
         self._channel.is_stopped = False
         self.yield_control()
 
@@ -90,6 +90,7 @@ def _validated(
     if lab is None:
         return FinishedValidation(report, None, caveat=caveat)
     try:
-        return FinishedValidation(report, save_report(report, lab, progress.rest, caveat), caveat=caveat)
+        path = save_report(report, lab, progress.yield_without_canceling, caveat)
+        return FinishedValidation(report, path, caveat=caveat)
     except OSError as error:
         return FinishedValidation(report, None, error.strerror or str(error), caveat)

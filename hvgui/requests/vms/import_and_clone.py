@@ -379,10 +379,11 @@ def _merged_with_parents(disk: VirtualDisk, disks_by_path: dict[str, VirtualDisk
     merged_path = disk.path
     while path in disks_by_path and path not in seen:
         seen.add(path)
-        # Hyper-V merges the file of a checkpoint into the one below it.
-        merged_path = disks_by_path[path].path if merged_path.lower().endswith((".avhd", ".avhdx")) else merged_path
-        size += disks_by_path[path].file_bytes
-        path = disks_by_path[path].parent.lower()
+        parent = disks_by_path[path]
+        if merged_path.lower().endswith((".avhd", ".avhdx")):
+            merged_path = parent.path  # Hyper-V merges the file of a checkpoint into the one below it.
+        size += parent.file_bytes
+        path = parent.parent.lower()
     return replace(disk, kind=DiskKind.DYNAMIC, path=merged_path, file_bytes=min(size, disk.size_bytes))
 
 

@@ -354,7 +354,7 @@ def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
     story.press("status cluster.start")
     story.says("It starts again in ")
     story.press("status time.skip")
-    story.until(lambda: story.panes.cluster_view.standing.active and "shut down" not in story.line.text)
+    story.until(lambda: story.panes.cluster_view.quorum_status.active and "shut down" not in story.line.text)
 
 
 @pytest.mark.thorough

@@ -192,7 +192,7 @@ class HealthPage(QWidget):
             self.show_part(part)
 
     def _mark_parts(self) -> None:
-        count = count_votes(self._bridge.cluster, self._cluster_view.standing)
+        count = count_votes(self._bridge.cluster, self._cluster_view.quorum_status)
         self.switch.show_tone(HealthPart.VOTES, count.tone, count.sentence)
 
     def _build_votes(self) -> None:

@@ -86,18 +86,18 @@ class VotesPanel(ScrollArea):
     def refresh(self) -> None:
         """Update everything."""
         cluster = self._cluster_view.cluster
-        count = count_votes(cluster, self._cluster_view.standing)
+        count = count_votes(cluster, self._cluster_view.quorum_status)
         self.sentence.setText(count.sentence)
         set_tone(self.sentence, count.tone)
         self.model.setText(_model_text(cluster, count))
         self.diagram.show_count(count)
-        self.table.show_rows(survivals(cluster), count.standing.model)
+        self.table.show_rows(survivals(cluster), count.status.model)
         self.heartbeat.setText(heartbeat_sentence(cluster))
 
 
 def _model_text(cluster: Cluster, count: VoteCount) -> str:
     chosen = cluster.quorum.model is not None
-    model = tr(label(count.standing.model))
+    model = tr(label(count.status.model))
     model_text = model if chosen else tr("{model} (recommended default)", model=model)
     if cluster.profile.features.dynamic_quorum:
         return tr("{model} with dynamic quorum. Nodes that leave the cluster lose their votes.", model=model_text)
@@ -170,7 +170,7 @@ class VoteDiagram(PaintedChart):
 
     def text_of(self, item: int) -> str:
         """Describe a ballot in one line."""
-        return self.ballots[item].words if item < len(self.ballots) else ""
+        return self.ballots[item].text if item < len(self.ballots) else ""
 
     def summary(self) -> str:
         """Describe the result of the vote count."""
@@ -202,7 +202,7 @@ class VoteDiagram(PaintedChart):
 
 def _paint_bar(painter: QPainter, count: VoteCount, width: float) -> None:
     """Paint one segment per vote, those that count first, and a line that marks the majority."""
-    tally = count.standing.tally
+    tally = count.status.tally
     scheme = colors()
     vote_width = min((width - 2 * _MARGIN) / max(1, tally.votes), 56.0)
     for number in range(tally.votes):
@@ -237,7 +237,7 @@ def _paint_voter(painter: QPainter, ballot: Ballot, place: QRectF, *, is_chosen:
     write(
         painter, line.translated(0, -height), ballot.name, scheme.on_selected if is_chosen else scheme.text, bold=True
     )
-    write(painter, line, fitting(painter, line.width(), ballot.state, ballot.in_short or ballot.state), state_color)
+    write(painter, line, fitting(painter, line.width(), ballot.state, ballot.short_state or ballot.state), state_color)
     write(painter, line.translated(0, height), ballot.vote_text, muted)
 
 

@@ -292,7 +292,7 @@ def nodes_not_receiving(cluster: Cluster, chosen: Ref | None) -> frozenset[NodeI
 
 def is_cut_off(cluster_view: ClusterView, node: NodeId) -> bool:
     """Return whether a node is running but isn't among those that continue as the cluster."""
-    return is_alive(cluster_view.cluster, node) and node not in cluster_view.standing.active
+    return is_alive(cluster_view.cluster, node) and node not in cluster_view.quorum_status.active
 
 
 def loses_heartbeats(cluster_view: ClusterView, key: LinkKey) -> bool:

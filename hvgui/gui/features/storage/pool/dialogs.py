@@ -145,8 +145,8 @@ def _survival_row(context: CommandContext, resiliency: Field[Resiliency]) -> Exp
     def survives() -> str:
         pool = context.cluster.pool
         view = context.cluster_view
-        standing = repr(view.standing if view else None)
-        return survival(resiliency.value, (pool.drives, pool.in_maintenance, standing))
+        quorum_status = repr(view.quorum_status if view else None)
+        return survival(resiliency.value, (pool.drives, pool.in_maintenance, quorum_status))
 
     return Explanation(survives, name="survives", role="")
 

@@ -82,7 +82,7 @@ class PoolTab(QScrollArea):
         nodes = [(node.name, node.place, node.state, node.may_vote) for node in cluster.nodes.values()]
         names = [volume.name for volume in cluster.volumes.values()]
         state = (pool.drives, present_outage(cluster), is_pool_state_old(cluster))
-        inputs = (state, volumes, names, nodes, cluster.quorum, self._view.standing)
+        inputs = (state, volumes, names, nodes, cluster.quorum, self._view.quorum_status)
         if inputs != self._outlook_inputs:
             self._outlook_inputs = inputs
             self.outlook.show_rows([tr(LOSS_TITLES[loss]) for loss in losses_of(cluster)], outlook_rows(cluster))
