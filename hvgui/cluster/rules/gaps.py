@@ -332,7 +332,7 @@ def _unanswered_clause(cluster: Cluster, gap: FactGap, names: str) -> str:
         return f"{names} don't answer"
     if gap.topic is Topic.NODE_STATES:
         return "the cluster doesn't answer"
-    return f"no reading has {gap_phrase(cluster, gap)} yet"
+    return f"hvgui hasn't read {gap_phrase(cluster, gap)} yet"
 
 
 def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
@@ -350,7 +350,7 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
 def _remedy_while_following(cluster: Cluster, gap: FactGap) -> str:
     is_silent = gap.cause is GapCause.UNANSWERED and gap.topic in (Topic.NODE, Topic.NODE_STATES)
     if not is_silent:
-        return "Wait for the next full reading."
+        return "Wait until hvgui reads the settings again."
     is_any_up = any(node.is_up for node in cluster.nodes.values() if node.id in gap.nodes)
     if gap.topic is Topic.NODE and not is_any_up:
         return "The cluster has lost contact too. Check the power and the network there."

@@ -208,7 +208,7 @@ def test_a_drain_ends_once_as_the_cluster_says(watched, fields, state):
 def test_a_new_vm_is_shown_at_once_and_asks_for_one_full_reading(watched):
     watched.vms.append(VmReading("new-id", "新しい", watched.nodes[2].name, VmState.RUNNING))
     assert [watched.read().needs_full_reading for _ in range(3)] == [True, False, False]
-    assert watched.unknowns() == ["no reading has the disks of 新しい yet"]
+    assert watched.unknowns() == ["hvgui hasn't read the disks of 新しい yet"]
     watched.vms.pop(0)
     assert changes(watched.read()) == [Change.VM_REMOVED]
     assert sorted(watched.mirror.vms) == [1, 2, 3]
