@@ -272,6 +272,15 @@ def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_part
 
 
 @pytest.mark.thorough
+def test_dark_mode_finds_only_the_dark_theme(window: MainWindow) -> None:
+    model = PaletteModel(entries(window.registry), window.context.cluster_view)
+    for typed in ("dark", "dark mode"):
+        model.search(typed)
+        found = [model.entry(row).title for row in range(model.rowCount())]
+        assert [title for title in found if "Theme" in title] == ["View: Theme: Dark"]
+
+
+@pytest.mark.thorough
 def test_palette_opens_a_dialog_at_the_page_that_was_found(qtbot: QtBot, window: MainWindow) -> None:
     window.context.refs = (_CLUSTER,)
     window.services.show_palette()

@@ -55,7 +55,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.export": ("backup", "back up"),
     "vm.settings": ("properties", "configure", "edit VM"),
     "node.evict": ("remove node", "remove host"),
-    "view.theme": ("light or dark mode", "colors"),
+    "view.theme": ("colors",),
     "help.guide": ("help", "manual", "documentation"),
     "help.tour": ("Tour of the article",),
     "task.cancel": (

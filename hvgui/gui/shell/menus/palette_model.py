@@ -85,6 +85,8 @@ class Entry:
         if self.page is not None:
             return (self.page.title, *self.page.words)
         keywords = KEYWORDS.get(self.command.id, ())
+        if self.choice and self.command.id == "view.theme":
+            return (*keywords, f"{self.name} mode")
         if self.choice:
             return keywords
         return (*keywords, self.command.title.rstrip("."))
