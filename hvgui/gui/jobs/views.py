@@ -32,8 +32,7 @@ _UNKNOWN_SPAN_SECONDS = 60.0
 """The time axis until the forecast has arrived."""
 _NOTHING_BYTES = 1.0
 """A task with nothing to write still counts one byte."""
-MAX_RANGE_FACTOR = 3.0
-"""The axis ends at this multiple of the forecast, or a very slow end of its range would squeeze it into a line."""
+
 
 Span = tuple[float, float]
 
@@ -210,8 +209,6 @@ def work_span(job: Job[Any]) -> Span:
         seconds = in_seconds(job.ended_ns) - began_seconds
     elif job.drawn_range is not None:
         seconds = job.drawn_range.high_seconds
-        if not job.drawn_range.unread_bytes:  # Then the forecast itself is only the lower end.
-            seconds = min(seconds, MAX_RANGE_FACTOR * job.drawn_range.seconds)
     elif job.phase is not JobPhase.DRAFTING and (end_ns := job.expected_end_ns()) is not None:
         seconds = max(in_seconds(end_ns), job.now_seconds) - began_seconds
     elif preview is not None and (preview.duration_seconds or len(preview.seconds)):

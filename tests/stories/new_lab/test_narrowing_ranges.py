@@ -47,6 +47,7 @@ def test_import_shows_a_band_that_an_earlier_copy_narrows(qtbot, real):
     assert_in_view(qtbot, dialog, chart)
     assert chart.curves[0].edge_labels == ("fast storage", "slow storage")
     fast, slow = chart.curves[0].edges
+    assert slow[0][-1] <= chart.drawing.end_seconds
     # The VM's start follows the copy, and takes the same time at both ends.
     assert slow[0][-1] - fast[0][-1] == pytest.approx(wide.high_seconds - wide.low_seconds, rel=0.02)
     press(qtbot, dialog, "narrow range")

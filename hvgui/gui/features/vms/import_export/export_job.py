@@ -30,7 +30,7 @@ from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import MAX_RANGE_FACTOR, GraphView, Span, plain_curve
+from hvgui.gui.jobs.views import GraphView, Span, plain_curve
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.jobs import format_time_left
@@ -325,7 +325,7 @@ class ExportJob(RequestJob):
     def _span(self) -> Span:
         seconds = max(_MIN_SECONDS, self._spent_seconds + (self._seconds_left or 0.0))
         if self.phase is JobPhase.DRAFTING:
-            seconds = MAX_RANGE_FACTOR * float(self._assumed_line(_USUAL_RATE)[0][-1])
+            seconds = float(self._assumed_line(_SLOW_RATE)[0][-1])
         return -_MARGIN_SHARE * seconds, (1 + _MARGIN_SHARE) * seconds
 
 
