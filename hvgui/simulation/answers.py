@@ -13,7 +13,6 @@ from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.results.validation import ValidationReport, ValidationResult, Verdict
 from hvgui.cluster.results.what_if import WhatIfOutcome, WhatIfReport
 from hvgui.cluster.rules.time_ranges import range_of_moves
-from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import case_title
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.request import node_name, vm_name
@@ -112,9 +111,9 @@ def what_if_row(cluster: Cluster, one: WhatIfOutcome) -> tuple[str, ...]:
         case_title(one, cluster),
         str(len(one.fates)),
         str(len(one.stays_down)) if one.has_quorum else "all: no quorum",
-        format_seconds(one.longest_down_seconds) if one.fates and one.is_anything_back else "",
+        one.downtime_text(one.longest_down_seconds) if one.fates and one.is_anything_back else "",
         str(one.clients),
-        format_seconds(one.seconds) if one.is_anything_back else "",
+        one.duration_text if one.is_anything_back else "",
         ", ".join(node_name(cluster, node) for node in one.overloaded),
     )
 

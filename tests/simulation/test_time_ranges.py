@@ -6,11 +6,14 @@ import json
 
 import pytest
 
+from barely_read import barely_read_record
 from disk_cases import Grove
 from hvgui import Lab, cli
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Guess, TaskKind, TaskState
 from hvgui.cluster.results.maintenance_plan import FindingKind
 from hvgui.cluster.values.units import GIB
+from hvgui.engine.new_world import new_world
 from hvgui.exchange.recording.happenings import JobOutcome
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.importing.measured_copies import with_measured_copies
@@ -108,6 +111,30 @@ def test_live_migration_has_a_range_and_a_rough_blackout(lab: Lab) -> None:
     assert answer.time_range.ends_seconds == pytest.approx((seconds / 1.5, seconds * 1.5))
     assert "blackout of about 1 s or less" in answer.message
     assert answer.blackout_seconds.high >= 1.0
+
+
+@pytest.mark.thorough
+def test_what_if_gives_the_range_of_a_drain_and_a_rough_blackout(lab: Lab, tmp_path, capsys) -> None:
+    path = tmp_path / "real.hvlab"
+    lab.save(path)
+    cli.main(["whatif", str(path), "--workers", "0"])
+    rows = [row for row in capsys.readouterr().out.splitlines() if "is drained  " in row]
+    assert any(" to " in row for row in rows)
+    assert not any(" ms" in row for row in rows)
+    cli.main(["whatif", str(path), "--workers", "0", "--json"])
+    ranged = [outcome for outcome in json.loads(capsys.readouterr().out)["outcomes"] if outcome["range_seconds"]]
+    assert ranged
+    assert all(outcome["range_seconds"][0] < outcome["seconds"] < outcome["range_seconds"][1] for outcome in ranged)
+
+
+def test_unread_link_does_not_shorten_the_setup(tmp_path) -> None:
+    cluster = Cluster(barely_read_record(tmp_path))
+    vm = next(vm for vm in cluster.vms.values() if vm.name == "DC01")
+    request = LiveMigrate(vm.id, next(node for node in cluster.nodes if node != vm.owner))
+    answer = forecast(new_world(cluster.record()), request, runs=1)
+    assert answer.time_range.guess is Guess.LINK_SPEED
+    assert answer.time_range.low_seconds >= cluster.profile.timings.setup_seconds / 1.5
+    assert answer.time_range.low_seconds > answer.time_range.seconds / 10
 
 
 @pytest.mark.parametrize("factor", [0.6, 3.0])

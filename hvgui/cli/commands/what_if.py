@@ -55,6 +55,7 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
               doubt: why N-1 capacity is unknown although all VMs restarted; survives is then 0
               room: like, memory_bytes, in_all, covered (capacity for more VMs, in total and with N-1 capacity)
               outcomes: list of kind, nodes, load_factor, place, sans, has_quorum, overloaded, seconds, refused,
+                range_seconds (the fast and the slow end of a drain, if a real cluster's speed is a guess),
                 verdict (yes, yes at a price, unknown, no; null unless nodes or a place fail),
                 fates (vm, node, down_seconds: null if it stays offline, why, connections_lost, streams_stalled,
                 is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
@@ -176,6 +177,7 @@ def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
             "overloaded": [names[node] for node in outcome.overloaded],
             "troubles": [statement_for_programs(trouble) for trouble in outcome.troubles],
             "seconds": outcome.seconds,
+            "range_seconds": outcome.time_range and outcome.time_range.ends_seconds,
             "refused": outcome.refused,
             "fates": [
                 msgspec.structs.asdict(fate)

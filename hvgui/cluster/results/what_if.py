@@ -8,12 +8,14 @@ import msgspec
 
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.results.verdict import (
     Failure,
     FailureVerdict,
     StatedVerdict,
 )
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import format_seconds
 
 _MAX_OF_A_KIND = 2
 
@@ -129,6 +131,21 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """For the failure of nodes or of a place. It adds the usual peak, and what wasn't read."""
     doubt: str = ""
     """For the other cases: why a good result isn't certain, as a clause."""
+    is_rough: bool = False
+    """Whether it's the drain of a real cluster, whose blackouts aren't known to the millisecond."""
+    time_range: TimeRange | None = None
+    """That of `seconds`, if a drain depends on a speed that is a guess."""
+
+    @property
+    def duration_text(self) -> str:
+        """Return the time until the cluster had settled, as a range if there is one."""
+        if self.time_range is None:
+            return format_seconds(self.seconds)
+        return self.time_range.text
+
+    def downtime_text(self, down_seconds: float) -> str:
+        """Format the downtime or the blackout of one of its VMs."""
+        return blackout_text(down_seconds, self.time_range, is_real=self.is_rough)
 
     @property
     def stays_down(self) -> tuple[VmFate, ...]:

@@ -316,8 +316,16 @@ def _migration_part(cluster: Cluster, tasks: Sequence[Task]) -> _Part | None:
     if any(_is_beyond_published(cluster, task) for task in migrations):
         factor = _UNMEASURED_MIGRATION_FACTOR
     if any(_has_unread_link(cluster, task) for task in migrations):
-        return _Part(seconds, seconds / _UNREAD_LINK_FASTER, seconds * factor, Guess.LINK_SPEED)
+        # A faster link doesn't shorten the setup.
+        low_seconds = max(seconds / _UNREAD_LINK_FASTER, max(map(_setup_seconds, migrations)) / factor)
+        return _Part(seconds, low_seconds, seconds * factor, Guess.LINK_SPEED)
     return _Part(seconds, seconds / MIGRATION_FACTOR, seconds * factor, Guess.MIGRATION_SPEED)
+
+
+def _setup_seconds(task: Task) -> float:
+    if task.result is None or not task.result.memory_passes:
+        return 0.0
+    return in_seconds(task.result.memory_passes[0].started_ns - (task.started_ns or task.asked_ns))
 
 
 def busy_seconds(tasks: Sequence[Task]) -> float:

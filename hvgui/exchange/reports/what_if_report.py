@@ -189,9 +189,9 @@ def _cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
         down += ", no quorum"
     longest_downtime = duration = ""
     if outcome.is_anything_back:
-        duration = format_seconds(outcome.seconds)
+        duration = outcome.duration_text
         if outcome.fates:
-            longest_downtime = format_seconds(outcome.longest_down_seconds)
+            longest_downtime = outcome.downtime_text(outcome.longest_down_seconds)
     overloaded = ", ".join(node_name(cluster, node) for node in outcome.overloaded)
     return str(len(outcome.fates)), down, longest_downtime, str(outcome.clients), overloaded, duration
 

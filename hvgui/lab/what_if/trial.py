@@ -20,6 +20,8 @@ from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.cluster.rules.pool_health import present_outage, repair_progress
 from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import unread_volumes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
@@ -194,10 +196,13 @@ def _try_drain(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
         if record.state.holds_memory:
             fates.append(VmFate(vm, 0.0, node, f"{record.name} stays on {world.cluster.nodes[node].name}."))
     ended_ns = max([*(task.ended_ns or began_ns for task in moved.values()), began_ns])
+    seconds = (ended_ns - began_ns) / NANOSECONDS
     return WhatIfOutcome(
         case,
         tuple(sorted(fates, key=lambda fate: fate.vm)),
-        (ended_ns - began_ns) / NANOSECONDS,
+        seconds,
+        is_rough=is_imported(before),
+        time_range=time_range_of(before, moved.values(), seconds),
     )
 
 

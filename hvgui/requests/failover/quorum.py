@@ -121,7 +121,8 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
             return
         lun_id = self._lun(cluster)
         if lun_id is None or lun_id not in cluster.luns:
-            yield Problem("no-disk", f"{label(self.quorum_model)} requires a disk witness.", "Select an available LUN.")
+            text = f"{label(self.quorum_model)} requires a disk witness."
+            yield Problem("no-disk", text, "Select an available LUN, or create one first.")
             return
         yield from witness_disk_problems(cluster, lun_id, quorum_status(cluster).active)
 

@@ -19,7 +19,6 @@ from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome, Wha
 from hvgui.cluster.rules.gaps import gap_remedy
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import fate_sentences, repair_text
 from hvgui.gui.features.health.what_if.cases import case_clause
 from hvgui.gui.model.labels.sources import with_guesses
@@ -217,13 +216,12 @@ def _notes(outcome: WhatIfOutcome) -> Iterator[Remark]:
     back = sum(fate.down_seconds is not None and not fate.why for fate in outcome.fates)
     if back and outcome.case.kind is WhatIfKind.DRAIN:
         singular = "{count} VM moves, with an interruption of {span}."
-        plural = "{count} VMs move, with interruptions of up to {span}."
+        plural = "{count} VMs move. The longest interruption is {span}."
     else:
         singular = "{count} VM runs again after {span}."
         plural = "{count} VMs run again within {span}."
     if back:
-        yield Remark(
-            Rating.IN_PROGRESS, counted(back, singular, plural, span=format_seconds(outcome.longest_down_seconds))
-        )
+        span = outcome.downtime_text(outcome.longest_down_seconds)
+        yield Remark(Rating.IN_PROGRESS, counted(back, singular, plural, span=span))
     if outcome.case.drive is not None and outcome.is_survived:
         yield Remark(Rating.IN_PROGRESS, repair_text(outcome))

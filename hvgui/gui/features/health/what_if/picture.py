@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from math import inf
 
@@ -40,12 +41,13 @@ class CasePicture(QStackedWidget):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.nodes = BeforeAfter("what-if picture", self)
-        self.table = TableModel(_FATE_TABLE, parent=self)
+        self.table = TableModel(_fate_table(self._downtime_text), parent=self)
         self.list = TableView(self.table, self)
         self.addWidget(self.nodes)
         self.addWidget(self.list)
         self.switch = link_button("", "list of vms", self._switch)
         self._fates: tuple[VmFate, ...] = ()
+        self._format_downtime: Callable[[float], str] = format_seconds
         self.nodes.cards.opened.connect(self._open_tile)
         self.list.opened.connect(self._open_row)
         self.clear()
@@ -59,12 +61,18 @@ class CasePicture(QStackedWidget):
     def show_outcome(self, outcome: WhatIfOutcome, cluster: Cluster) -> None:
         """Show a case that was simulated on this cluster."""
         self._fates = outcome.fates
+        self._format_downtime = outcome.downtime_text
         self.table.world = (cluster, outcome.case.kind)
         self.table.show_rows(())
         self.nodes.show_change(change_of(cluster, outcome))
         for node in outcome.case.nodes[:1]:
             self.nodes.cards.scroll_to(node_ref(node))
         self._show_page()
+
+    def _downtime_text(self, seconds: float) -> str:
+        if seconds == inf:
+            return tr("Stays offline")
+        return self._format_downtime(seconds) if seconds else ""
 
     def _switch(self) -> None:
         self.setCurrentWidget(self.list if self.currentWidget() is self.nodes else self.nodes)
@@ -148,12 +156,6 @@ def _downtime(fate: VmFate) -> float:
     return inf if fate.down_seconds is None else fate.down_seconds
 
 
-def _downtime_text(seconds: float) -> str:
-    if seconds == inf:
-        return tr("Stays offline")
-    return format_seconds(seconds) if seconds else ""
-
-
 def _icon(_context: _TableContext, fate: VmFate) -> tuple[str, str]:
     if fate.down_seconds is None or fate.is_cut_off:
         return "circle-x", "bad"
@@ -183,17 +185,18 @@ def _clients(fate: VmFate) -> str:
     return ", ".join(parts)
 
 
-_FATE_TABLE = TableKind(
-    id="affected vms",
-    rows="Affected virtual machines",
-    columns=(
-        Column("vm", "Virtual machine", lambda context, fate: vm_name(context[0], fate.vm), 18, icon=_icon),
-        Number("down", "Downtime", lambda _, fate: _downtime(fate), 12, _downtime_text),
-        Column("result", "Result", _result, 44, takes_rest=True, tip=_result),
-        Column("clients", "Clients", lambda _, fate: _clients(fate), 22, tip=lambda _, fate: _clients(fate)),
-    ),
-    sorted_by=None,
-    empty="No virtual machine is affected.",
-    key=lambda fate: fate.vm,
-    one_at_a_time=True,
-)
+def _fate_table(downtime_text: Callable[[float], str]) -> TableKind:
+    return TableKind(
+        id="affected vms",
+        rows="Affected virtual machines",
+        columns=(
+            Column("vm", "Virtual machine", lambda context, fate: vm_name(context[0], fate.vm), 18, icon=_icon),
+            Number("down", "Downtime", lambda _, fate: _downtime(fate), 12, downtime_text),
+            Column("result", "Result", _result, 44, takes_rest=True, tip=_result),
+            Column("clients", "Clients", lambda _, fate: _clients(fate), 22, tip=lambda _, fate: _clients(fate)),
+        ),
+        sorted_by=None,
+        empty="No virtual machine is affected.",
+        key=lambda fate: fate.vm,
+        one_at_a_time=True,
+    )
