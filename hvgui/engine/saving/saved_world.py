@@ -20,6 +20,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import WINDOW_SAMPLES, LoadWatch
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import EndedTask, TaskState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId, any_of, every_kind
 from hvgui.engine.cluster_service.heartbeats import with_silence
 from hvgui.engine.cluster_service.lost_vms import awaited_vms
@@ -155,19 +156,34 @@ def world_record(world: World) -> msgspec.Struct:
     return _record(world, world.cluster.record())
 
 
-def in_pieces(world: World, vms_a_piece: int = 256) -> Iterator[bytes]:
+class EncodedVms:
+    """Remembers the bytes of each VM, because few VMs change between two saved states of a lab."""
+
+    def __init__(self) -> None:
+        self._by_vm: dict[VmId, tuple[VirtualMachine, msgspec.Raw]] = {}
+
+    def of(self, vm: VirtualMachine) -> msgspec.Raw:
+        """Return the bytes of a VM."""
+        cached = self._by_vm.get(vm.id)
+        if cached is None or cached[0] is not vm:
+            cached = (vm, msgspec.Raw(_ENCODER.encode(vm)))
+            self._by_vm[vm.id] = cached
+        return cached[1]
+
+
+def in_pieces(world: World, vms_a_piece: int = 256, *, encoded_vms: EncodedVms | None = None) -> Iterator[bytes]:
     """Save the simulation a few VMs at a time: yield empty bytes after each step, then the result.
 
     Other threads can work in between, and the simulation may continue.
     """
-    return _pieces(world.fork(), vms_a_piece)
+    return _pieces(world.fork(), vms_a_piece, encoded_vms or EncodedVms())
 
 
-def _pieces(world: World, vms_a_piece: int) -> Iterator[bytes]:
+def _pieces(world: World, vms_a_piece: int, encoded_vms: EncodedVms) -> Iterator[bytes]:
     cluster = world.cluster.record()
     vms: list[msgspec.Raw] = []
     for start in range(0, len(cluster.vms), vms_a_piece):
-        vms += [msgspec.Raw(_ENCODER.encode(vm)) for vm in cluster.vms[start : start + vms_a_piece]]
+        vms += map(encoded_vms.of, cluster.vms[start : start + vms_a_piece])
         yield b""
     encoded = {name: getattr(cluster, name) for name in cluster.__struct_fields__} | {"vms": vms}
     record = _record(world, ClusterRecord())

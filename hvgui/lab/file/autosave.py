@@ -30,7 +30,7 @@ from hvgui.lab.file.connection import log_paths
 from hvgui.lab.file.drafts import finish_draft, locked_draft, put_in_place, write_failure_reason
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.locking import LabLock, lock_failure_reason
-from hvgui.lab.file.metric_chunks import VmChunk
+from hvgui.lab.file.metric_chunks import SampleRows, VmChunk
 from hvgui.lab.file.metric_history import THINNED_EVERY_NS
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.pacing import SLICE_SECONDS
@@ -151,8 +151,11 @@ class Autosave:
         if self._file is not None:
             self._events.append(event)
 
-    def sample(self, sample: MetricsSample, *, is_fine: bool = True) -> None:
-        """Save performance data of the present moment. Without `is_fine`, it's only wanted as a coarse row."""
+    def sample(self, sample: MetricsSample, *, is_fine: bool = True, converted: SampleRows | None = None) -> None:
+        """Save performance data of the present moment. Without `is_fine`, it's only wanted as a coarse row.
+
+        `converted`: its result of `metric_chunks.rows_of`, if the caller has that.
+        """
         if self._file is None:
             return
         since_ns = sample.time_ns - self._fine.end_ns if self._fine.end_ns >= 0 else NO_LIMIT
@@ -164,8 +167,7 @@ class Autosave:
             rows_by_step[metric_chunks.COARSE_SECONDS] = self._coarse
         if not rows_by_step:
             return
-        node_row = metric_chunks.node_row(sample)
-        vm_row = metric_chunks.vm_row(sample)
+        node_row, vm_row = converted or metric_chunks.rows_of([sample])[0]
         for step_seconds, rows in rows_by_step.items():
             if sample.time_ns > rows.end_ns:
                 rows.end_ns = sample.time_ns

@@ -17,6 +17,7 @@ written before that quantity existed, reads as unknown.
 from __future__ import annotations
 
 import struct
+import sys
 import zlib
 from collections.abc import Iterable, Iterator, Sequence
 
@@ -97,6 +98,9 @@ _MAX_QUANTITIES = 64
 _MAX_VM_CHUNK_BYTES = 64 * MIB
 
 Steps = NDArray[np.int32]
+NodeRow = tuple[Rows, Rows, Sequence[Rows]]
+SampleRows = tuple[NodeRow, Steps]
+"""The arguments of `NodeChunk.add_row` and of `VmChunk.add_row` for one sample."""
 
 
 class TimedRows:
@@ -140,7 +144,7 @@ class NodeChunk(TimedRows):
 
     def add(self, sample: MetricsSample) -> None:
         """Add the next values."""
-        self.add_row(sample.time_ns, *node_row(sample))
+        self.add_row(sample.time_ns, *_node_rows([sample])[0])
 
     def add_row(self, time_ns: int, nodes: Rows, vms: Rows, more: Sequence[Rows] = ()) -> None:
         """Add a row: (quantities, nodes), (quantities of all VMs,), and blocks of (quantities, objects)."""
@@ -157,22 +161,29 @@ class NodeChunk(TimedRows):
         return zlib.compress(b"".join(part.tobytes() for part in parts), 1) + zlib.compress(more, 1)
 
 
-def node_row(sample: MetricsSample) -> tuple[Rows, Rows, list[Rows]]:
-    """Return the values of a sample as `NodeChunk.add_row` takes them."""
-    nodes = np.array([getattr(sample, quantity) for quantity in NODE_QUANTITIES], dtype="<f4")
-    shares = sample.vm_cpu_share
-    vms = (
-        float(shares.sum()) / max(1, len(shares)),
-        float(sample.vm_memory_bytes.sum()),
-        float(sample.vm_memory_demand_bytes.sum()),
+def _node_rows(samples: Sequence[MetricsSample]) -> list[NodeRow]:
+    nodes = _block(samples, NODE_QUANTITIES)
+    shares = _table(samples, "vm_cpu_share")
+    totals = (
+        shares.sum(axis=1) / max(1, shares.shape[1]),
+        _table(samples, "vm_memory_bytes").sum(axis=1),
+        _table(samples, "vm_memory_demand_bytes").sum(axis=1),
     )
-    return nodes, np.array(vms, dtype="<f4"), [_block(sample, names) for names in MORE_QUANTITIES]
+    vms = np.array(totals, dtype="<f4").T
+    more = zip(*(_block(samples, names, MAX_OBJECTS) for names in MORE_QUANTITIES), strict=True)
+    return list(zip(nodes, vms, more, strict=True))
 
 
-def _block(sample: MetricsSample, names: tuple[str, ...]) -> Rows:
-    columns = [getattr(sample, name) for name in names]
-    objects = min(MAX_OBJECTS, *map(len, columns))
-    return np.array([column[:objects] for column in columns], dtype="<f4")
+def _block(samples: Sequence[MetricsSample], names: tuple[str, ...], max_objects: int = sys.maxsize) -> Rows:
+    """Return some columns as (samples, quantities, objects)."""
+    tables = [_table(samples, name) for name in names]
+    objects = min(max_objects, *(table.shape[1] for table in tables))
+    return np.array([table[:, :objects] for table in tables], dtype="<f4").swapaxes(0, 1)
+
+
+def _table(samples: Sequence[MetricsSample], name: str) -> NDArray[np.float64]:
+    """Return a column as (samples, objects)."""
+    return np.array([getattr(sample, name) for sample in samples])
 
 
 def _stacked(rows: Sequence[Rows]) -> Rows:
@@ -329,15 +340,20 @@ def is_coarse(time_ns: int) -> bool:
 # Chunks of VMs
 
 
-def vm_row(sample: MetricsSample) -> Steps:
-    """Return the values of a sample as `VmChunk.add_row` takes them."""
-    row = np.zeros((len(QUANTITIES), len(sample.vm_cpu_share)))
+def _vm_rows(samples: Sequence[MetricsSample]) -> list[Steps]:
+    rows = np.zeros((len(samples), len(QUANTITIES), len(samples[0].vm_cpu_share)))
     for index, (name, _) in enumerate(QUANTITIES):
-        column = getattr(sample, name)
-        row[index, : len(column)] = column + 1 if index == OWNER else column
-    limited = np.minimum(np.maximum(row / _STEPS, 0.0), 2.0**31 - 1.0)
-    steps: Steps = np.rint(limited).astype(np.int32)
-    return steps
+        table = _table(samples, name)
+        rows[:, index, : table.shape[1]] = table + 1 if index == OWNER else table
+    steps = np.minimum(np.maximum(rows / _STEPS, 0.0), 2.0**31 - 1.0)
+    return list(np.rint(steps).astype(np.int32))
+
+
+def rows_of(samples: Sequence[MetricsSample]) -> list[SampleRows]:
+    """Return what the chunks store of samples that have the same objects. Many at once take far less time each."""
+    if not samples:
+        return []
+    return list(zip(_node_rows(samples), _vm_rows(samples), strict=True))
 
 
 class VmChunk(TimedRows):
@@ -359,7 +375,7 @@ class VmChunk(TimedRows):
 
     def add(self, sample: MetricsSample) -> None:
         """Add the next values."""
-        self.add_row(sample.time_ns, vm_row(sample))
+        self.add_row(sample.time_ns, _vm_rows([sample])[0])
 
     def add_row(self, time_ns: int, steps: Steps) -> None:
         """Add a row: (quantities, VMs), each a whole number of its quantity's step."""

@@ -18,6 +18,7 @@ from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar
 
+from hvgui.engine.saving.saved_world import EncodedVms
 from hvgui.lab.file.reading import RestorePoint
 from hvgui.lab.messages.errors import CLOSED, LabError
 from hvgui.lab.messages.frames import Forecast
@@ -55,6 +56,8 @@ class ForecastPool:
 
     def __init__(self, executor: Executor | None = None) -> None:
         self._lock = threading.Lock()
+        self.encoded_vms = EncodedVms()
+        """For the saved states that are sent to the workers."""
         self._executor = executor
         self._worker_pool: WorkerPool | None = None
         self._running: _QueuedForecast | None = None

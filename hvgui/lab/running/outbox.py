@@ -19,7 +19,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import metrics
 from hvgui.engine.state.world import World
 from hvgui.lab.file.autosave import Autosave
-from hvgui.lab.file.metric_chunks import FINE_AGE_NS, FINE_SECONDS, is_due
+from hvgui.lab.file.metric_chunks import FINE_AGE_NS, FINE_SECONDS, SampleRows, is_due, rows_of
 from hvgui.lab.file.metric_history import LEVELS, spacing_seconds
 from hvgui.lab.messages.frames import (
     GRAPHED_SECONDS,
@@ -263,16 +263,16 @@ class OutboxSink:
 
     def take_skipped(self, samples: list[MetricsSample]) -> None:
         """Save the samples of a jump, and send the window those that its graphs will show."""
-        for sample in samples:
+        for sample, converted in zip(samples, rows_of(samples), strict=True):
             self._ticked_ns = sample.time_ns
             if self._ahead_ns <= _GRAPHED_NS:
                 self._outbox.keep_more_samples()
                 if self._outbox.takes_next_sample():
                     self._outbox.sample(sample)
-            self._save(sample)
+            self._save(sample, converted)
 
-    def _save(self, sample: MetricsSample) -> None:
-        self._autosave.sample(sample, is_fine=self._ahead_ns <= FINE_AGE_NS)
+    def _save(self, sample: MetricsSample, converted: SampleRows | None = None) -> None:
+        self._autosave.sample(sample, is_fine=self._ahead_ns <= FINE_AGE_NS, converted=converted)
 
     def tick(self, world: World) -> None:
         """Sample the performance data of this second, if the file or the window needs it."""

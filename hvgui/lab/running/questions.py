@@ -365,7 +365,8 @@ class LongQuestions(Generic[_T]):
         yield_processor = DutyCycle()
         data = b""
         try:
-            for data in saved_world.in_pieces(world):  # noqa: B007 - the last piece is the whole
+            pieces = saved_world.in_pieces(world, encoded_vms=self._pool.encoded_vms)
+            for data in pieces:  # noqa: B007 - the last piece is the whole
                 if answer.done():
                     return
                 yield_processor()

@@ -10,6 +10,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.building.samples import sample
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.vms.settings import SetNotes
 
 
 def test_checkpoint_built_in_pieces_equals_the_whole() -> None:
@@ -25,3 +26,13 @@ def test_checkpoint_built_in_pieces_equals_the_whole() -> None:
     assert len(found) > 4
     assert set(found[:-1]) == {b""}
     assert found[-1] == wanted
+
+
+def test_remembered_bytes_follow_each_change_of_a_vm() -> None:
+    world = new_world(sample("small-business"), seed=2)
+    encoded_vms = saved_world.EncodedVms()
+    for notes in ("first", "second"):
+        run.apply(world, SetNotes(VmId(0), notes), Silent())
+        run.advance_to(world, world.now_ns + 60 * NANOSECONDS, Silent())
+        *_, data = saved_world.in_pieces(world, encoded_vms=encoded_vms)
+        assert data == saved_world.snapshot(world)

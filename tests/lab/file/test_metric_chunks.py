@@ -172,3 +172,17 @@ def test_version_2_lab_gets_storage_for_vm_metrics(bench: Callable[..., Any], tm
     assert nodes.time_ns[-1] >= 90 * NANOSECONDS
     assert len(vms.time_ns) == 0
     assert path.with_name("lab.hvlab.before-v3").exists()
+
+
+def test_samples_that_are_converted_together_are_stored_like_single_ones() -> None:
+    dice = np.random.default_rng(1)
+    samples = [sample_at(second + 1, 5, dice) for second in range(4)]
+    single_nodes = metric_chunks.NodeChunk()
+    nodes = metric_chunks.NodeChunk()
+    vms = metric_chunks.VmChunk()
+    for sample, (node_row, vm_row) in zip(samples, metric_chunks.rows_of(samples), strict=True):
+        single_nodes.add(sample)
+        nodes.add_row(sample.time_ns, *node_row)
+        vms.add_row(sample.time_ns, vm_row)
+    assert nodes.packed() == single_nodes.packed()
+    assert vms.packed() == chunk_of(samples).packed()
