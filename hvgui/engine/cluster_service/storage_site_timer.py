@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.quorum import storage_site
+from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state import register

@@ -17,8 +17,8 @@ from hvgui.cluster.records.storage import VirtualDisk, Volume
 from hvgui.cluster.records.storage_pool import Drive, Health
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.cluster.rules.pool_health import health
-from hvgui.cluster.rules.quorum import FaultDomain, places
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId

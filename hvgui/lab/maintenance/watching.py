@@ -20,7 +20,8 @@ from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.maintenance_plan import Downtime, FullestNode, VmNight
-from hvgui.cluster.rules.quorum import quorum_status, storage_site
+from hvgui.cluster.rules.fault_domains import storage_site
+from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down, unbound_switches
 from hvgui.cluster.rules.time_ranges import range_of_task
 from hvgui.cluster.values.calendar import MINUTE_NS

@@ -18,7 +18,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MemorySettings, MoveType
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import runs_version
-from hvgui.cluster.rules.quorum import fault_domains
+from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.versions import needs_slat, release_of, version_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule
-from hvgui.cluster.rules.quorum import fault_domains
+from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state.agenda import HANDLERS, handles

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.rules.quorum import FaultDomain, places
+from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.engine.cluster_service.votes import reassign_votes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import HANDLERS, handles
