@@ -94,7 +94,9 @@ def sample_named(text: str) -> str | None:
     wanted = text.strip().casefold()
     if wanted in EDITIONS or wanted in _files():
         return wanted
-    titled = (name for name, definition in _definitions().items() if wanted == definition.title.casefold())
+    # Parsing all samples would delay the start.
+    likely = (path for path in _files().values() if wanted in path.read_text(encoding="utf-8").casefold())
+    titled = (path.stem for path in likely if wanted == _read(path).title.casefold())
     return next(map(edition_with_title, titled), None)
 
 
