@@ -163,13 +163,27 @@ def _of_vms(view: ClusterView, ref: Ref) -> Status:
 
 
 def _states_of_vms(cluster: Cluster, vms: list[VirtualMachine]) -> list[str]:
-    """Return the state of each VM as text. Thousands of them simply run, so that text is built only once."""
+    """Return the state of each VM as text. Thousands of them are alike, so their text is built only once."""
     nodes = cluster.nodes.values()
     known_nodes = {node.id for node in nodes if node.isolated_since_ns is None and node.unanswered_since_ns is None}
-    running = [vm for vm in vms if vm.state is VmState.RUNNING and vm.owner in known_nodes]
-    states = [vm_status(cluster, vm) for vm in vms if vm.state is not VmState.RUNNING or vm.owner not in known_nodes]
-    if running:
-        states += [vm_status(cluster, running[0])] * len(running)
+    alike: dict[VmState, list[VirtualMachine]] = {VmState.PAUSED: [], VmState.SAVED: [], VmState.RUNNING: []}
+    states = []
+    for vm in vms:
+        group = alike.get(vm.state)
+        if (
+            group is None
+            or vm.owner not in known_nodes
+            or vm.is_template
+            or vm.is_failed
+            or vm.is_replica
+            or vm.pending
+        ):
+            states.append(vm_status(cluster, vm))
+        else:
+            group.append(vm)
+    for group in alike.values():
+        if group:
+            states += [vm_status(cluster, group[0])] * len(group)
     return states
 
 

@@ -39,7 +39,7 @@ class Pacing:
     is_on = True
     """Whether deferred work gives way to other work, and dialogs are built in steps."""
     stepped_at_seconds = 0.0
-    """Processor time at the last step of a dialog, or the last overdue call. Other work waits for another turn."""
+    """Processor time at the last step of a dialog, overdue call or long update. Other work waits for another turn."""
     is_preloading = False
     """Whether the modules of graphs are being imported in the background. A graph would have to wait for them."""
 
@@ -236,10 +236,14 @@ class SleepingTimer(QObject):
         if self._fired_at - before - self._timer.interval() / 1000 > _LATE_SECONDS:
             self._later.start()
         else:
-            self._due.emit()
+            self._emit_due()
 
     def _emit_due(self) -> None:
+        began = time.thread_time()
         self._due.emit()
+        ended = time.thread_time()
+        if ended - began > _BUSY_SECONDS:
+            Pacing.stepped_at_seconds = ended
 
     def _sleep_unless_wanted(self) -> None:
         """Stay awake for one more interval after a request, so that a stream of them is served at an even pace."""
@@ -303,7 +307,10 @@ def _imports_of(module: str) -> Iterator[str]:
 def _names_in(module: str) -> tuple[str, ...]:
     """Return the names at the top level of a module without running it. They include those of its imports."""
     spec = importlib.util.find_spec(module)
-    get_code = getattr(spec and spec.loader, "get_code", None)
+    if spec is None:
+        return ()
+    # The hook for the names of earlier releases keeps the real loader there.
+    get_code = getattr(spec.loader_state or spec.loader, "get_code", None)
     code = None if get_code is None else get_code(module)
     return () if code is None else tuple(code.co_names)
 

@@ -25,7 +25,6 @@ _PRELOADED_GRAPHS = (
 )
 _PRELOADED_QUESTIONS = (
     "hvgui.lab.workers.process_pool",
-    "hvgui.exchange.inventory.anonymizing",  # If another module led to it, it would import all readers in one step.
     "hvgui.lab.forecasts.drains",
     "hvgui.lab.forecasts.forecast",
     "hvgui.lab.forecasts.preview",
