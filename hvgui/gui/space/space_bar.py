@@ -83,7 +83,7 @@ class SpaceBar(PaintedChart):
         sentences = []
         if picture.excess_bytes:
             excess = format_bytes(picture.excess_bytes)
-            sentences.append(tr("The used space doesn't include {size} of memory files", size=excess))
+            sentences.append(tr("{size} of memory files aren't counted", size=excess))
         if picture.growth_bytes and not self._change.is_leaving:
             grown = format_bytes(picture.taken_bytes + picture.growth_bytes)
             sentences.append(tr("The disks can grow to {size}", size=grown))

@@ -82,6 +82,7 @@ class SpaceChange:
     """Whether the size of a file that is copied wasn't read."""
     gained_bytes: int = 0
     """The part of the volume's size that the job adds."""
+    free_label: str = "Free"
 
 
 NO_CHANGE = SpaceChange()
@@ -149,7 +150,7 @@ def space_picture(
         note = _growth_note(change)
         parts.append(SpacePart(SpacePartKind.NEW, change.label, change.added_bytes, note, is_minimum=change.is_minimum))
     if use.size is not None:
-        parts += _free_parts(use.size, used_bytes, change.gained_bytes)
+        parts += _free_parts(use.size, used_bytes, change)
     return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes, excess_bytes)
 
 
@@ -242,12 +243,12 @@ def _parts_without_vm(use: SpaceUse, unexplained_bytes: int, whole_bytes: int) -
         yield SpacePart(SpacePartKind.NO_VM, label, unexplained_bytes, note)
 
 
-def _free_parts(size: PlaceSize, taken_bytes: int, gained_bytes: int) -> Iterator[SpacePart]:
+def _free_parts(size: PlaceSize, taken_bytes: int, change: SpaceChange) -> Iterator[SpacePart]:
     free_bytes = size.size_bytes - taken_bytes
     unbacked_bytes = min(free_bytes, size.size_bytes - size.used_bytes - size.room_bytes)
-    gained_bytes = max(0, min(gained_bytes, free_bytes) - unbacked_bytes)
+    gained_bytes = max(0, min(change.gained_bytes, free_bytes) - unbacked_bytes)
     if free_bytes > unbacked_bytes + gained_bytes:
-        yield SpacePart(SpacePartKind.FREE, tr("Free"), free_bytes - unbacked_bytes - gained_bytes)
+        yield SpacePart(SpacePartKind.FREE, tr(change.free_label), free_bytes - unbacked_bytes - gained_bytes)
     if gained_bytes:
         yield SpacePart(SpacePartKind.GAINED, tr("New space"), gained_bytes)
     if unbacked_bytes > 0:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.storage import DiskKind, LunUse
 from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, TIB
@@ -175,6 +175,17 @@ def test_extension_says_how_long_it_lasts_if_the_growth_was_read(qtbot, furnishe
     used = dialog.graph.chart.curve("Used")
     assert used.measured[1][0] < used.measured[1][-1] == volume.used_bytes
     assert used.forecast[1][-1] == pytest.approx(volume.size_bytes + TIB)
+
+
+@pytest.mark.thorough
+def test_extension_of_a_witness_claims_no_free_space(qtbot, furnished):
+    app = furnished(sample("article-lab"))
+    witness = next(lun for lun in cluster_of(app).luns.values() if lun.use is LunUse.WITNESS)
+    dialog = opened(app, Ref(Kind.LUN, witness.id), "volume.extend", RequestDialog)
+    qtbot.waitUntil(lambda: dialog.job.has_current_forecast)
+    dialog.redraw()
+    assert [part.label for part in dialog.picture.picture.parts] == ["Use not known", "New space"]
+    assert dialog.graph.view.title == "Size"
 
 
 @pytest.mark.thorough

@@ -9,10 +9,12 @@ from typing import Self
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Operation
 from hvgui.cluster.results.brief import Brief, sentences_of
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.past_use import past_use_of
+from hvgui.cluster.rules.past_use import PastUse, past_use_of
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.rules.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import LunId, VolumeId
@@ -108,13 +110,26 @@ class ExtendJob(RequestJob):
     def views(self) -> list[GraphView]:
         extension = self.extension
         new_size = place_size(self.after, self.place)
-        if extension.volume is None or self._old_size is None or new_size is None:
-            return [step_view(self, tr("Size"), extension.old_bytes, extension.new_bytes)]
-        free_space = [view for view in storage_views(self, self.place) if view.name != "latency"]
-        past = past_use_of(self.cluster, extension.volume)
-        if past.trend is None and not extension.more_bytes:
-            return free_space
-        return [outlook_view(self, self._old_size, new_size, past), *free_space]
+        size = step_view(self, tr("Size"), extension.old_bytes, extension.new_bytes)
+        if self._old_size is None or new_size is None or not self.knows_free_space:
+            return [size]
+        past = PastUse()
+        if extension.volume is not None:
+            past = past_use_of(self.cluster, extension.volume)
+        views = [view for view in storage_views(self, self.place) if view.name != "latency"] or [size]
+        if past.trend is not None or extension.more_bytes:
+            views.insert(0, outlook_view(self, self._old_size, new_size, past))
+        return views
+
+    @property
+    def knows_free_space(self) -> bool:
+        """False for a LUN whose files aren't known, such as a witness or a pass-through disk."""
+        if self.extension.volume is not None:
+            return self._old_size is not None
+        vms = [self.cluster.vms[vm] for vm in self.place.vms_in(self.cluster)]
+        if any(has_unread_file_size(self.cluster, vm) for vm in vms):
+            return False
+        return any(self.place.holds(disk) and disk.kind is not DiskKind.PHYSICAL for vm in vms for disk in vm.disks)
 
     @property
     def promise_rating(self) -> Rating:
@@ -148,13 +163,13 @@ class ExtendJob(RequestJob):
 
 
 def _draw_space(bar: SpaceBar, job: ExtendJob) -> None:
-    gained_bytes = job.extension.more_bytes
-    if job.phase is JobPhase.DONE:
-        bar.show_place(job.cluster, job.place, SpaceChange(done_share=1.0, gained_bytes=gained_bytes))
-    elif job.phase.is_over:
-        bar.show_place(job.cluster, job.place)
-    else:
-        bar.show_place(job.after, job.place, SpaceChange(gained_bytes=gained_bytes))
+    free_label = tr("Free") if job.knows_free_space else tr("Use not known")
+    if job.phase.is_over and job.phase is not JobPhase.DONE:
+        bar.show_place(job.cluster, job.place, SpaceChange(free_label=free_label))
+        return
+    is_done = job.phase is JobPhase.DONE
+    change = SpaceChange(done_share=float(is_done), gained_bytes=job.extension.more_bytes, free_label=free_label)
+    bar.show_place(job.cluster if is_done else job.after, job.place, change)
 
 
 class ExtendForm(JobForm):

@@ -17,8 +17,6 @@ from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import counted, tr
 
-_MAX_STEPS = 3
-"""Checkpoints in the picture. Earlier ones are counted."""
 _WIDEST, _GAP = 290, 28
 _ICON = 20
 
@@ -52,8 +50,11 @@ def _current_state(vm: VirtualMachine, note: str, tone: str = "") -> ChainStep:
     return ChainStep(tr("Current state"), note, tone, unsaved_bytes(vm), "device-desktop")
 
 
-def steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
-    """Return a checkpoint and those that it is based on, the oldest first."""
+def steps_to(vm: VirtualMachine, last: int, max_count: int = 2) -> list[ChainStep]:
+    """Return a checkpoint and those that it is based on, the oldest first. Earlier ones are only counted.
+
+    The picture has room for three boxes in all.
+    """
     tree = by_id(vm.snapshots)
     steps = list[ChainStep]()
     while last in tree:
@@ -64,8 +65,11 @@ def steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
         if not checkpoint.is_deleted:
             steps.insert(0, step)
         last = checkpoint.parent
-    if len(steps) > _MAX_STEPS:
-        earlier = len(steps) - _MAX_STEPS + 1
+    if max_count == 1 and len(steps) > 1:
+        note = counted(len(steps) - 1, "After {count} other", "After {count} others")
+        return [replace(steps[-1], note=note)]
+    if len(steps) > max_count:
+        earlier = len(steps) - max_count + 1
         steps[:earlier] = [ChainStep(counted(earlier, "{count} snapshot", "{count} snapshots"), tr("Earlier"))]
     return steps or [ChainStep(vm.name, tr("Original disks"), icon="device-sd-card")]
 
@@ -77,9 +81,9 @@ def present_chain(vm: VirtualMachine) -> list[ChainStep]:
 
 def chain_of_taking(vm: VirtualMachine, name: str) -> list[ChainStep]:
     """Return the picture of a new checkpoint."""
-    new = ChainStep(name or tr("New snapshot"), tr("Keeps the current state"), "accent", unsaved_bytes(vm))
+    new = ChainStep(name or tr("New snapshot"), tr("Keeps this state"), "accent", unsaved_bytes(vm))
     later = ChainStep(tr("Later changes"), tr("Go into new files"), icon="device-desktop")
-    return [*steps_to(vm, vm.current_snapshot), new, later]
+    return [*steps_to(vm, vm.current_snapshot, max_count=1), new, later]
 
 
 def chain_of_applying(vm: VirtualMachine, snapshot: int, *, takes_first: bool) -> list[ChainStep]:
@@ -93,8 +97,8 @@ def chain_of_applying(vm: VirtualMachine, snapshot: int, *, takes_first: bool) -
 
 def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> list[ChainStep]:
     """Return the picture of a checkpoint that is deleted."""
-    *before, target = steps_to(vm, snapshot)
     later = sum(not below.is_deleted for below in descendants(vm.snapshots, snapshot) if below.id != snapshot)
+    *before, target = steps_to(vm, snapshot, max_count=1 if later else 2)
     steps = [*before, ChainStep(target.title, tr("Will be deleted"), "bad")]
     if later:
         title = counted(later, "{count} later snapshot", "{count} later snapshots")
@@ -143,10 +147,9 @@ class ChainPicture(PaintedChart):
 
     def _paint_texts(self, painter: QPainter, step: ChainStep, area: QRectF) -> None:
         inks = self.inks
-        if len(self.steps) <= _MAX_STEPS:  # Otherwise the names need the room.
-            corner = QPointF(area.left(), area.center().y() - _ICON / 2)
-            painter.drawPixmap(corner, pixmap(step.icon, step.tone or "muted", _ICON))
-            area = area.adjusted(_ICON + 8, 0, 0, 0)
+        corner = QPointF(area.left(), area.center().y() - _ICON / 2)
+        painter.drawPixmap(corner, pixmap(step.icon, step.tone or "muted", _ICON))
+        area = area.adjusted(_ICON + 8, 0, 0, 0)
         lines = [(step.title, inks.bold, inks.text), (step.note, inks.small, inks.tone(step.tone))]
         if step.changes_bytes:
             lines.append((tr("{size} of changes", size=format_bytes(step.changes_bytes)), inks.small, inks.text))

@@ -83,7 +83,7 @@ def snapshot_settings(vm_id: VmId, snapshot: int, context: CommandContext) -> Fo
     vm = context.cluster.vms[vm_id]
     checkpoint = by_id(vm.snapshots)[snapshot]
     picture = ChainPicture()
-    picture.show_steps(steps_to(vm, snapshot))
+    picture.show_steps(steps_to(vm, snapshot, max_count=3))
     side = QWidget()
     side.setLayout(vbox(picture, spring(), margins=0))
     page = AnswerPage(tr("Settings of '{name}'", name=checkpoint.name), "snapshot settings", picture=side)

@@ -8,6 +8,7 @@ from typing import Any
 import numpy as np
 
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.volume_space import StoragePlace, place_size, vm_space
 from hvgui.cluster.values.units import format_percent, in_seconds
 from hvgui.gui.graphs.axes import Quantity
@@ -28,12 +29,11 @@ _MAX_LIMIT_FACTOR = 4.0
 _MARGIN_SHARE = 0.2
 
 
-def week_views(
-    job: Job[Any], vms: Sequence[VirtualMachine], place: StoragePlace, title: str, note: str
-) -> list[GraphView]:
+def week_views(job: Job[Any], vms: Sequence[VirtualMachine], place: StoragePlace, title: str) -> list[GraphView]:
     """Return examples for the size of the VMs' checkpoints in a place, unless that of their disks isn't known."""
     spaces = [vm_space(job.cluster, vm, place) for vm in vms]
-    data_bytes = sum(space.disk_bytes for space in spaces)
+    unread_bytes = sum(max_unread_bytes(job.cluster, vm) for vm in vms if any(map(place.holds, vm.disks)))
+    data_bytes = sum(space.disk_bytes for space in spaces) + unread_bytes
     if not data_bytes:
         return []
     now_bytes = float(sum(space.checkpoint_bytes for space in spaces))
@@ -54,13 +54,16 @@ def week_views(
         full_bytes = now_bytes + size.room_bytes
         is_near = full_bytes <= _MAX_LIMIT_FACTOR * max(ends_bytes)
         limits.append(LimitLine(full_bytes, tr("Then {place} would be full", place=name), ColorRole.SECOND, is_near))
+    note = "How much {vm} writes wasn't read. The band shows examples, as shares of its data."
+    if unread_bytes:
+        note = "How much {vm} writes wasn't read. The band shows examples, with unread disks taken as full."
     view = GraphView(
         "week",
         title,
         Quantity.BYTES,
         lambda: [curve],
         span=lambda: span,
-        note=note,
+        note=tr(note, vm=vms[0].name),
         is_measured=False,
         limits=limits,
     )

@@ -100,8 +100,7 @@ class CheckpointJob(RequestJob):
         if place is None or not self._has_unread_writes:
             return []
         vms = [self.cluster.vms[vm] for vm in self._space.vms if vm in self.cluster.vms]
-        note = tr("How much {vm} writes wasn't read. The band shows examples, as shares of its data.", vm=self.vm.name)
-        return week_views(self, vms, place, title, note)
+        return week_views(self, vms, place, title)
 
     def _space_views(self) -> list[GraphView]:
         title = tr("Size of snapshots")
@@ -250,6 +249,11 @@ class TakeCheckpointJob(CheckpointJob):
             template = "The snapshot of {vm} will be ready in {time}, and can then grow to {size}."
         return tr(template, vm=self.vm.name, size=size, time=time)
 
+    def activity(self) -> str:
+        if len(self.parts) > 1:
+            return super().activity()
+        return tr("The snapshot of {vm} is being taken.", vm=self.vm.name)
+
     def result(self) -> Brief:
         growth = counted(len(self.parts), "It grows until you delete it.", "They grow until you delete them.")
         return replace(super().result(), outcome=f"{growth} {self._scarce_space_text(self._max_bytes)}".strip())
@@ -354,6 +358,9 @@ class ApplyCheckpointJob(CheckpointJob):
         if time:
             template = "In {time}, {vm} will return to its state in '{name}', taken at {moment}."
         return tr(template, vm=self.vm.name, name=checkpoint.name, moment=taken_text(checkpoint), time=time)
+
+    def activity(self) -> str:
+        return tr("{vm} is returning to its snapshot.", vm=self.vm.name)
 
 
 class DeleteCheckpointJob(CheckpointJob):

@@ -7,6 +7,7 @@ import os
 import shutil
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 
 from hvgui.cluster.cluster import Cluster
@@ -49,12 +50,12 @@ class ExportDraft(Draft):
     has_holes: bool = True
     """Whether the folder can store sparse files."""
 
-    @property
+    @cached_property
     def plans(self) -> list[ExportPlan]:
         """The exports that are possible."""
         return [export.plan for export in self.exports if export.plan is not None]
 
-    @property
+    @cached_property
     def needed_bytes(self) -> int:
         """What they take on the disk."""
         return sum(plan.needed_bytes(has_holes=self.has_holes) for plan in self.plans)

@@ -309,6 +309,8 @@ class ExportJob(RequestJob):
         return np.array([0.0, size_bytes / bytes_per_second + _MIN_SECONDS]), np.array([size_bytes, 0.0])
 
     def _curves(self) -> list[Curve]:
+        if not self.plan.needed_bytes:
+            return [plain_curve(EMPTY_LINE, EMPTY_LINE)]
         if self.phase is JobPhase.DRAFTING and self._is_small:
             return [plain_curve(EMPTY_LINE, self._in_units_of_graph(self._assumed_line(_USUAL_RATE)))]
         if self.phase is JobPhase.DRAFTING:
