@@ -27,7 +27,7 @@ from measuring import say, sized
 from workloads import JOB_COMMANDS, WINDOW_WORKLOADS, Figures
 
 TOP = Path(__file__).resolve().parents[2]
-PAGE = TOP / "resources" / "guide" / "7-about-hvgui" / "3-figures.md"
+PAGE = TOP / "resources" / "guide" / "8-reference" / "19-speed.md"
 BASELINE, STORM_BASELINE, COPY_BASELINE = "6c2ffbc3", "8b4551a", "e82f3c26"
 FORECAST_BASELINE, PLAN_BASELINE = "157cda7a", "26ffb06e"
 """The commits that the aims refer to."""
@@ -331,7 +331,7 @@ def _arguments(words: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("--turns", type=int, help="measurements of each source; 1 to 3 by default, by row")
     parser.add_argument("--side-by-side", action="store_true", help="run both sources at once on one core (Linux)")
     parser.add_argument("--calls", action="store_true", help="count function calls instead; not for the window")
-    parser.add_argument("--write", action="store_true", help="also write today's times to the guide's page of figures")
+    parser.add_argument("--write", action="store_true", help="also write today's times to the guide's page on speed")
     asked = parser.parse_args(words)
     if unknown := [name for name in asked.rows if name not in names]:
         parser.error(f"Row {unknown[0]} wasn't found. Choose from {', '.join(names)}.")
