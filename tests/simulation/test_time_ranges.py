@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 import pytest
+from msgspec.structs import replace
 
 from barely_read import barely_read_record
 from disk_cases import Grove
@@ -16,9 +17,13 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.recording.happenings import JobOutcome
 from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.health.check import first_look
+from hvgui.lab.health.trial import try_fix
 from hvgui.lab.importing.measured_copies import with_measured_copies
 from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.requests.health.report import HealthFix
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
 from realistic_inventory import write_realistic_inventory
 
 FIXED_DISK = [{"kind": "fixed", "name": "data", "size": "20 GB", "volume": "Volume1"}]
@@ -125,6 +130,18 @@ def test_what_if_gives_the_range_of_a_drain_and_a_rough_blackout(lab: Lab, tmp_p
     ranged = [outcome for outcome in json.loads(capsys.readouterr().out)["outcomes"] if outcome["range_seconds"]]
     assert ranged
     assert all(outcome["range_seconds"][0] < outcome["seconds"] < outcome["range_seconds"][1] for outcome in ranged)
+
+
+@pytest.mark.thorough
+def test_fix_that_moves_files_has_a_range() -> None:
+    world = Lab.load("inherited-cluster").world
+    finding = first_look(world.cluster).finding("volume-full:files")
+    vm = next(vm for vm in world.cluster.vms.values() if vm.name == "DC1")
+    volume = next(
+        volume for volume in world.cluster.volumes if volume not in (vm.disks[0].volume, finding.objects[0].id)
+    )
+    trial = try_fix(world, replace(finding, fix=HealthFix("", requests=(MoveStorage(vm.id, volume),))))
+    assert trial.time_range.low_seconds <= trial.seconds < trial.time_range.high_seconds
 
 
 def test_unread_link_does_not_shorten_the_setup(tmp_path) -> None:

@@ -393,6 +393,12 @@ class _LivePlot(Plot):
         fast_left = float(_LABEL_GAP)
         if band_pixels < fast_size.width() + slow_size.width() + 6 * _LABEL_GAP:
             fast_left = min(-_LABEL_GAP, band_pixels - slow_size.width() - 5 * _LABEL_GAP) - fast_size.width()
+        elif len(curve.forecast[0]):
+            # The dashed line would strike the label through.
+            line_pixels = (float(curve.forecast[0][-1]) - fast.x()) / (end - start) * self.columns
+            has_room = line_pixels + fast_size.width() + slow_size.width() + 7 * _LABEL_GAP < band_pixels
+            if has_room and line_pixels < 2 * fast_size.width():
+                fast_left += max(0.0, line_pixels)
         top = -fast_size.height() - 2
         fast_top = top
         fast_end, slow_end = (float(values[-1]) for _, values in curve.edges)

@@ -106,6 +106,8 @@ class SettingsPage(FormPage, Generic[R]):
         if not names or self.subject.is_unread(self.topics):
             return ""
         words = "Not read: {names}. The page shows what the lab assumes, or what you entered."
+        if self.subject.context.is_following:
+            words = "Not read: {names}. Where the page shows a value, it's assumed."
         return tr(words, names=", ".join(names))
 
     def why_locked(self) -> str:

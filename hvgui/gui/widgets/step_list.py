@@ -46,11 +46,13 @@ class ListedStep:
     done_share: float = 0.0
     forecast_seconds: float | None = None
     """Only where `seconds` is a measurement that is compared with it."""
+    range_text: str = ""
+    """What is shown in place of `seconds`, if they depend on a speed that is a guess."""
 
     @property
     def duration(self) -> str:
         """The duration as text."""
-        return _duration(self.seconds)
+        return self.range_text or _duration(self.seconds)
 
     @property
     def text(self) -> str:

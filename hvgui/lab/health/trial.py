@@ -9,10 +9,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.past_use import days_until_full
+from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, span_text
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
@@ -50,8 +52,9 @@ def try_fix(world: World, finding: HealthFinding, on_progress: Progress = lambda
         before = FixFigure(_NOW_LABEL, finding.consequence, finding.severity.rating)
     fork = world.fork()
     run.apply(fork, StopChaos(), Silent())
+    ended = _TasksOfFix()
     if finding.fix.requests:
-        refused = carry_out(fork, finding.fix.requests, partial(on_progress, 0.0))
+        refused = carry_out(fork, finding.fix.requests, partial(on_progress, 0.0), ended)
     else:
         refused = finding.fix.advice
     if refused:
@@ -76,7 +79,18 @@ def try_fix(world: World, finding: HealthFinding, on_progress: Progress = lambda
         seconds,
         tuple(other.title for other in also_fixed),
         tuple(other.title for other in caused if other.severity is not INFO),
+        time_range=time_range_of(world.cluster, ended.tasks, seconds),
     )
+
+
+class _TasksOfFix(Silent):
+    """Collects the tasks of a fix."""
+
+    def __init__(self) -> None:
+        self.tasks: list[Task] = []
+
+    def task_ended(self, task: Task) -> None:
+        self.tasks.append(task)
 
 
 def _findings_by_key(evidence: HealthEvidence) -> dict[str, HealthFinding]:
@@ -100,9 +114,11 @@ def try_fix_from_state(data: bytes, on_progress: Progress, *, finding: HealthFin
     return try_fix(saved_world.restore(data), finding, on_progress)
 
 
-def carry_out(world: World, requests: Sequence[Request], pause: Callable[[], None] = lambda: None) -> str:
+def carry_out(
+    world: World, requests: Sequence[Request], pause: Callable[[], None] = lambda: None, sink: Silent | None = None
+) -> str:
     """Make requests, and let time pass until they have taken effect. Returns why one was refused, if any was."""
-    sink = Silent()
+    sink = sink or Silent()
     for request in requests:
         outcome = run.apply(world, request, sink)
         if not outcome.accepted:

@@ -13,6 +13,7 @@ import msgspec
 
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )
@@ -389,3 +390,5 @@ class FixTrial(msgspec.Struct, frozen=True):
     """The titles of findings that are new afterwards."""
     refused: str = ""
     """Why it can't be done now."""
+    time_range: TimeRange | None = None
+    """That of `seconds` in the real cluster, if they depend on a speed that is a guess."""

@@ -114,7 +114,7 @@ def test_no_blackout_is_promised_to_the_millisecond(qtbot, real):
     run_command(real, "vm.quick-migrate")
     dialog = visible_widget(real, MigrateDialog)
     qtbot.waitUntil(lambda: "the blackout would be" in dialog.answer.text)
-    texts = [dialog.answer.text]
+    texts = [dialog.answer.text, *(step.duration for step in dialog.graphs.steps[:2])]
     dialog.close()
     run_command(real, "cluster.compare#migration")
     page = visible_widget(real, MigrationComparison)

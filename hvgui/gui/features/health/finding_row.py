@@ -234,7 +234,8 @@ class FindingDetails(QWidget):
         warnings = []
         if trial is not None:
             if trial.seconds >= 1:
-                notes.append(tr("It takes {time}.", time=about(trial.seconds)))
+                duration = about(trial.seconds) if trial.time_range is None else trial.time_range.text
+                notes.append(tr("It takes {time}.", time=duration))
             more += [tr("It also fixes: {title}.", title=title) for title in trial.also_fixed]
             warnings = [trial.refused, *(tr("New after the fix: {title}.", title=title) for title in trial.caused)]
         for label, sentences in ((self.notes, notes), (self.warning, warnings)):

@@ -191,7 +191,7 @@ def _fate_table(downtime_text: Callable[[float], str]) -> TableKind:
         rows="Affected virtual machines",
         columns=(
             Column("vm", "Virtual machine", lambda context, fate: vm_name(context[0], fate.vm), 18, icon=_icon),
-            Number("down", "Downtime", lambda _, fate: _downtime(fate), 12, downtime_text),
+            Number("down", "Downtime", lambda _, fate: _downtime(fate), 18, downtime_text),
             Column("result", "Result", _result, 44, takes_rest=True, tip=_result),
             Column("clients", "Clients", lambda _, fate: _clients(fate), 22, tip=lambda _, fate: _clients(fate)),
         ),

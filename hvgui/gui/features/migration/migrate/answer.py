@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterator, Sequence
 from functools import partial
 from itertools import islice
@@ -251,7 +252,7 @@ def _why_so_long(job: MigrateJob, steps: Sequence[ListedStep]) -> Iterator[Detai
     task = scene.expected or scene.task
     if task is None or task.state is not TaskState.SUCCEEDED:
         return
-    lines = [step.text for step in steps]
+    lines = [dataclasses.replace(step, range_text="").text for step in steps]
     if speed := speed_text(job, scene):
         lines.append(speed)
     link = tr("Why {duration}?", duration=format_seconds(whole_seconds(task)))

@@ -13,7 +13,7 @@ from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.results.time_range import TimeRange, blackout_text
+from hvgui.cluster.results.time_range import TimeRange, blackout_text, format_time_range
 from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -128,6 +128,7 @@ class MigrationGraphs(QWidget):
                 bars = tuple(_with_rough_blackout(bar, time_range) for bar in bars)
             self.passes.show_passes(bars, scene.vm.name, why_no_passes, cluster.profile.pass_rule.max_passes)
         else:
+            self.steps = tuple(_with_range(step, time_range) for step in self.steps)
             self.route.show_route(*route_of(cluster, scene, self.steps))
         self._draw_course(course, self._span_of(scene, time_range), time_range)
 
@@ -272,6 +273,13 @@ class MigrationGraphs(QWidget):
             self.network: QRect(0, below.top(), network_width, height),
             self.buffer: below.adjusted(network_width + _SPACING, 0, 0, 0),
         }
+
+
+def _with_range(step: ListedStep, time_range: TimeRange | None) -> ListedStep:
+    """Steps of less than a second don't wait for the storage."""
+    if time_range is None or step.seconds is None or step.seconds < 1:
+        return step
+    return replace(step, range_text=format_time_range(*time_range.stretched(step.seconds)))
 
 
 def _with_rough_blackout(bar: PassBar, time_range: TimeRange | None) -> PassBar:

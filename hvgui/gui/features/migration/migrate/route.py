@@ -51,4 +51,6 @@ def _route_of_move(source: str, target: str, steps: tuple[ListedStep, ...]) -> R
 
 
 def _leg(action: str, step: ListedStep) -> Leg:
-    return Leg(tr(action), step.duration, step.done_share)
+    """A range is too long for an arrow."""
+    duration = "" if step.range_text else step.duration
+    return Leg(tr(action), duration, step.done_share)
