@@ -1,4 +1,8 @@
-"""The start order after a failure: VMs of a group set wait for the sets before it."""
+"""The start order after a failure: VMs of a group set wait for the sets before it.
+
+Nothing reports when a set has started. It's noticed when a waiting VM is checked, once a second. Each such check
+therefore changes the world: it notes since when the set is ready (`world.sets_since`), where its delay begins.
+"""
 
 from __future__ import annotations
 
@@ -52,21 +56,24 @@ class StartOrder:
         return self._turns[group_set.name]
 
     def waits_for(self, vm: VirtualMachine) -> str:
-        """Return what a failed VM is waiting for, as a sentence. Empty: it can start."""
-        world = self._world
-        group_set = self._set_of.get(vm.id)
+        """Return what a failed VM is waiting for, as a sentence, and schedule its next check. Empty: it can start."""
+        awaited = self.awaited_set(vm.id)
+        if awaited is None:
+            return ""
+        check_soon(self._world)
+        return f"{vm.name} waits until set {awaited.name} has started."
+
+    def awaited_set(self, vm: VmId) -> GroupSet | None:
+        """Return the first set before that of a VM which hasn't started. None: the VM can start."""
+        group_set = self._set_of.get(vm)
         if group_set is None:
-            return ""
-        before = world.cluster.group_sets.before_set(group_set)
-        unstarted = next((earlier for earlier in before if not self._lets_others_start(earlier)), None)
-        if unstarted is None:
-            return ""
-        check_soon(world)
-        return f"{vm.name} waits until set {unstarted.name} has started."
+            return None
+        before = self._world.cluster.group_sets.before_set(group_set)
+        return next((earlier for earlier in before if not self._lets_others_start(earlier)), None)
 
     def _lets_others_start(self, group_set: GroupSet) -> bool:
         if group_set.name not in self._lets_start:
-            self._lets_start[group_set.name] = _has_started(self._world, group_set)
+            self._lets_start[group_set.name] = _check_started(self._world, group_set)
         return self._lets_start[group_set.name]
 
 
@@ -81,11 +88,11 @@ def holds_up(world: World, vm: VirtualMachine) -> bool:
     """Return whether a VM must wait for earlier sets even when a user starts it."""
     if not vm.highly_available:
         return False
-    return not all(_has_started(world, earlier) for earlier in world.cluster.group_sets.before(vm.id))
+    return not all(_check_started(world, earlier) for earlier in world.cluster.group_sets.before(vm.id))
 
 
-def _has_started(world: World, group_set: GroupSet) -> bool:
-    """Return whether a set has started, and its delay has passed. VMs for which there is no node don't count."""
+def _check_started(world: World, group_set: GroupSet) -> bool:
+    """Note since when a set is ready, and return whether its delay has passed. VMs without a node don't count."""
     vms = [world.cluster.vms[vm] for vm in group_set.vms if vm in world.cluster.vms]
     wanted = [vm for vm in vms if vm.state.holds_memory or _is_to_start(world, vm)]
     # A VM that has been paused since then still counts as online for the cluster.
@@ -131,7 +138,7 @@ def _check_waiting_vms(world: World, _entry: GroupSetDue) -> None:
         check_soon(world)
         order = StartOrder(world)
         for task in in_turn:
-            if not order.waits_for(world.cluster.vms[world.procedures[task].vm]):
+            if order.awaited_set(world.procedures[task].vm) is None:
                 world.procedures[task].turn_to_start(world)
     elif not world.failed_vms:
         world.sets_since = {}

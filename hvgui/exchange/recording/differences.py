@@ -92,11 +92,17 @@ def _edits(old: tuple[T, ...], new: tuple[T, ...]) -> list[Run | T] | None:
         last = edits[-1] if edits else None
         if place is None:
             edits.append(item)
-        elif isinstance(last, tuple) and sum(last) == place:
-            edits[-1] = (last[0], last[1] + 1)
+        elif isinstance(last, tuple) and place == _end_of(last):
+            start, length = last
+            edits[-1] = (start, length + 1)
         else:
             edits.append((place, 1))
     return edits
+
+
+def _end_of(run: Run) -> int:
+    start, length = run
+    return start + length
 
 
 def _edited(old: tuple[T, ...], edits: Sequence[Run | T] | None) -> tuple[T, ...]:
@@ -170,9 +176,7 @@ class ReadingWriter:
         self._base_ms = None
         if base_ms is None or time_ms // BASE_EVERY_MS != base_ms // BASE_EVERY_MS or self._edit_bytes_left < 0:
             base_ms = time_ms
-            self._stored = _CodecState()
-            self._base = _CodecState()
-            self._hosts = self._vm_edits = None
+            self._forget_base()
         stored = self._stored
         base = self._base
         is_base = base_ms == time_ms
@@ -189,21 +193,21 @@ class ReadingWriter:
         if not is_base:
             vm_places = self._places_to_store(reading, sample, vm_changes or ())
         difference = ReadingDifference(
-            0 if is_base else time_ms - stored.time_ms,
-            reading.cluster_answers,
-            reading.witness_is_online,
-            NODE_PRECISION.pack(sample.node_loads),
-            TOTAL_PRECISION.pack(sample.totals),
-            None if free_bytes == base.free_bytes else free_bytes,
-            vm_places,
-            self._vm_loads(sample, vm_places),
-            _edits(base.nodes, reading.nodes),
-            self._vm_edits,
-            _edits(base.volumes, volumes),
-            _edits(base.jobs, reading.jobs),
-            reading.logged,
-            self._origin if is_base else None,
-            VERSION,
+            before_ms=0 if is_base else time_ms - stored.time_ms,
+            cluster_answers=reading.cluster_answers,
+            witness_is_online=reading.witness_is_online,
+            node_loads=NODE_PRECISION.pack(sample.node_loads),
+            totals=TOTAL_PRECISION.pack(sample.totals),
+            free_bytes=None if free_bytes == base.free_bytes else free_bytes,
+            vm_places=vm_places,
+            vm_loads=self._vm_loads(sample, vm_places),
+            nodes=_edits(base.nodes, reading.nodes),
+            vms=self._vm_edits,
+            volumes=_edits(base.volumes, volumes),
+            jobs=_edits(base.jobs, reading.jobs),
+            logged=reading.logged,
+            origin=self._origin if is_base else None,
+            version=VERSION,
         )
 
         # Remember what a reader knows after this row.
@@ -214,15 +218,26 @@ class ReadingWriter:
         stored.free_bytes = free_bytes
         payload = encoded(difference)
         if is_base:
-            self._base = stored.fix_as_base()
-            self._vm_edits = None
-            self._edit_bytes_left = _MAX_EDITS_PER_BASE * len(payload)
+            self._keep_as_base(len(payload))
         else:
             edits = (difference.nodes, difference.vms, difference.volumes, difference.jobs)
             self._edit_bytes_left -= len(encoded(edits))
         row = Row.of(RowKind.READING, time_ms, payload, base_ms)
         self._base_ms = base_ms
         return row, sample
+
+    def _forget_base(self) -> None:
+        """Compare the next reading with nothing, so that its row has everything."""
+        self._stored = _CodecState()
+        self._base = _CodecState()
+        self._hosts = None
+        self._vm_edits = None
+
+    def _keep_as_base(self, payload_bytes: int) -> None:
+        """Compare the following readings with the one that has just been stored."""
+        self._base = self._stored.fix_as_base()
+        self._vm_edits = None
+        self._edit_bytes_left = _MAX_EDITS_PER_BASE * payload_bytes
 
     def _places_to_store(
         self, reading: LightReading, sample: Sample, vm_edits: Sequence[Run | VmReading]
@@ -265,7 +280,7 @@ class Replay:
         self._base = _CodecState()
         self._stored.time_ms = base.key
         self._vm_edits: list[Run | VmReading] | None = None
-        self._last = self._applied(base)
+        self._last = self._decode_and_apply(base)
         self._base = self._stored.fix_as_base()
         self._vm_edits = None
         self.origin = self._last.origin
@@ -279,9 +294,9 @@ class Replay:
 
     def apply(self, row: Row) -> None:
         """Go on to the next row."""
-        self._last = self._applied(row)
+        self._last = self._decode_and_apply(row)
 
-    def _applied(self, row: Row) -> ReadingDifference:
+    def _decode_and_apply(self, row: Row) -> ReadingDifference:
         difference = _DECODER.decode(row.payload)
         stored = self._stored
         if row.key - difference.before_ms != stored.time_ms:

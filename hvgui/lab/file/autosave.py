@@ -300,8 +300,10 @@ class Autosave:
             write(file)
             file.commit()
 
-        # If the first attempt fails, the lab has moved to memory, where the second one can succeed.
-        return self._attempt(write_and_commit) or (self.keeps and self._attempt(write_and_commit))
+        if self._attempt(write_and_commit):
+            return True
+        # After a failure the lab has usually moved to memory, where a second attempt can succeed.
+        return self.keeps and self._attempt(write_and_commit)
 
     def keep_present(self, world: World) -> None:
         """Save the present state before going to another moment."""
@@ -334,7 +336,9 @@ class Autosave:
             return False
         if now_ns is not None:
             self._committed_ns = now_ns
-        return self._attempt(lambda file: self._write(file, now_ns)) or self._file is not None
+        is_written = self._attempt(lambda file: self._write(file, now_ns))
+        # If the write has failed and there is still a lab file, it's the one in memory, which has the batch.
+        return is_written or self._file is not None
 
     def keep_up(self, world: World, *, is_idle: bool) -> None:
         """Do a bit of the writing that is due. Call it every turn. `is_idle`: nothing will happen for a while."""
@@ -447,8 +451,11 @@ class Autosave:
         self._release_file()
 
     def _copy_file(self, path: Path, world: World) -> LabFile:
-        # The second try is for a file that fails in the first. The lab is then in memory, and is copied from there.
-        if not (self.save_state(world) or self.save_state(world)) or self._file is None:
+        is_saved = self.save_state(world)
+        if not is_saved:
+            # If the file has just failed, the lab is in memory now, and is copied from there.
+            is_saved = self.save_state(world)
+        if not is_saved or self._file is None:
             raise LabError(self.failure or "Can't save the lab.")
         file = self._file
         file.copy_to(path)

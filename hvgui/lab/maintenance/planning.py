@@ -24,6 +24,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.maintenance_plan import (
     RUNS,
+    CanLose,
     MaintenanceChoices,
     MaintenanceForecast,
     Night,
@@ -50,7 +51,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.trial import Pause
 from hvgui.lab.workers.process_pool import ProgressCallback, between_steps, share_news
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
-from hvgui.requests.verdicts.assessment import N_MINUS_1, assess
+from hvgui.requests.verdicts.assessment import N_MINUS_1, OF_AVERAGE_LOAD, assess
 
 _T = TypeVar("_T")
 Results = Generator[tuple[int, Any], None, None]
@@ -124,8 +125,9 @@ class Planner:
 
     def plan(self, start: bytes, runs: int = RUNS, stages: Collection[Stage] = tuple(Stage)) -> MaintenanceForecast:
         """Calculate the stages, given the saved state at the window's start."""
+        with_can_lose = Stage.RISKS in stages or Stage.SHORTCUTS in stages
         try:
-            tried, forecast = self._first_stage(start, with_band=Stage.RISKS in stages or Stage.SHORTCUTS in stages)
+            tried, forecast = self._first_stage(start, with_can_lose=with_can_lose)
             later_stages = [stage for stage in Stage if stage in stages and stage is not Stage.FIRST_RUN]
             for stage in later_stages:
                 if forecast.night.is_completed or stage not in _NEEDS_A_WHOLE_NIGHT:
@@ -153,28 +155,40 @@ class Planner:
             return self._with_range(forecast, start, runs)
         if stage is Stage.RISKS:
             return self._run_rounds(stage, start, with_risks(self._cluster, forecast))
-        if Stage.WAYS_OUT in stages:
+        return self._with_shortcuts(forecast, start, tries_ways_out=Stage.WAYS_OUT in stages)
+
+    def _with_shortcuts(
+        self, forecast: MaintenanceForecast, start: bytes, *, tries_ways_out: bool
+    ) -> MaintenanceForecast:
+        """Run the last stage. Before it come the ways out of troubles that only other seeds have."""
+        if tries_ways_out:
             # This may take all seeds again, so it comes after the risks, which it would hold up.
             rounds = with_ways_out_of_other_runs(self._cluster, forecast)
             forecast = self._publish(self._run_rounds(Stage.WAYS_OUT, start, rounds))
-        return self._run_rounds(stage, start, with_shortcuts(self._cluster, forecast))
+        return self._run_rounds(Stage.SHORTCUTS, start, with_shortcuts(self._cluster, forecast))
 
-    def _first_stage(self, start: bytes, *, with_band: bool) -> tuple[Tried, MaintenanceForecast]:
+    def _first_stage(self, start: bytes, *, with_can_lose: bool) -> tuple[Tried, MaintenanceForecast]:
         """Simulate the night, and beside it how many nodes can be lost. The night doesn't wait for that."""
-        night_job, band_job = 0, 1
+        night_job = 0
         jobs: list[Job] = [partial(_first_run, choices=self._choices)]
-        if with_band:
+        if with_can_lose:
             jobs.append(partial(can_lose_of, choices=self._choices))
-        by_job: dict[int, Any] = {}
+        tried: Tried | None = None
+        forecast: MaintenanceForecast | None = None
+        can_lose: tuple[CanLose, ...] = ()
         self._report(Stage.FIRST_RUN, 0, len(jobs))
         with closing(self._workers(start, jobs)) as results:
-            for number, result in results:
-                by_job[number] = result
-                if night_job in by_job:
-                    tried, basis = by_job[night_job]
-                    band = by_job.get(band_job, ())
-                    forecast = self._publish(replace(self._first_forecast(tried, basis), can_lose=band))
-                self._report(Stage.FIRST_RUN, len(by_job), len(jobs))
+            for done, (number, result) in enumerate(results, 1):
+                if number == night_job:
+                    tried, basis = result
+                    forecast = self._first_forecast(tried, basis)
+                else:
+                    can_lose = result
+                if forecast is not None:
+                    forecast = self._publish(replace(forecast, can_lose=can_lose))
+                self._report(Stage.FIRST_RUN, done, len(jobs))
+        if tried is None or forecast is None:
+            raise AssertionError("the workers have ended without the night")
         return tried, forecast
 
     def _first_forecast(self, tried: Tried, basis: str) -> MaintenanceForecast:
@@ -255,8 +269,8 @@ def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tu
     """Return the night with the lab's own seed, and the sentences on its inputs and assumptions."""
     general = assess(start.cluster, failures=False)
     times = f"each node's times to install and restart vary by up to {100 * USUAL_SPREAD:.0f} %, which is an estimate"
-    # The first clause is about average loads, whereas the night has those of its hours.
-    assumed = ("guests have the load of those hours", times, "all updates succeed", *general.assumed[1:])
+    not_of_load = (clause for clause in general.assumed if clause != OF_AVERAGE_LOAD)
+    assumed = ("guests have the load of those hours", times, "all updates succeed", *not_of_load)
     not_checked = tuple(check for check in general.not_checked if check != N_MINUS_1)
     reported: set[NodeId] = set()
 

@@ -140,8 +140,8 @@ def test_each_set_is_examined_once_however_many_vms_wait(monkeypatch: pytest.Mon
     lab.ask(CrashNode(NODE1))
     lab.until_event("failover-pending")
     examined: list[str] = []
-    usual = group_sets._has_started
-    monkeypatch.setattr(group_sets, "_has_started", lambda world, one: examined.append(one.name) or usual(world, one))
+    usual = group_sets._check_started
+    monkeypatch.setattr(group_sets, "_check_started", lambda world, one: examined.append(one.name) or usual(world, one))
     lab.world.pending.placement_changed()
     failover.place_failed_vms(lab.world)
     assert sorted(examined) == ["Set 0", "Set 1", "Set 2"]
@@ -227,9 +227,9 @@ def test_one_check_per_second_serves_all_queued_vms(monkeypatch: pytest.MonkeyPa
     for number in range(1, 8):
         lab.ask(StartVm(VmId(number)))
     looks: list[str] = []
-    has_started = group_sets._has_started
+    has_started = group_sets._check_started
     monkeypatch.setattr(
-        group_sets, "_has_started", lambda world, one: looks.append(one.name) or has_started(world, one)
+        group_sets, "_check_started", lambda world, one: looks.append(one.name) or has_started(world, one)
     )
     lab.until(10)
     assert 8 <= len(looks) <= 11

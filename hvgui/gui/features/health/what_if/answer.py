@@ -31,6 +31,8 @@ from hvgui.requests.verdicts.failure_text import failure_sentence
 _MAX_VM_REMARKS = 3
 """Remarks on single VMs. The list of VMs has the rest."""
 _COVERED_BY_VERDICT = (Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK)
+_BY_HARM, _BY_REASONS = 0, 1
+"""The two ways to sort cases of one rank. A verdict with reasons is worse, so the two are never compared further."""
 
 
 def value_of(outcome: WhatIfOutcome) -> VerdictValue:
@@ -65,17 +67,22 @@ def badness_of(outcome: WhatIfOutcome) -> tuple[float, ...]:
     # The failure of one node comes before that of two which ends no worse, because it's more likely.
     is_single = len(outcome.case.nodes) == 1 and not outcome.case.kind.is_place
     if verdict is not None and verdict.reasons:
-        return rank, is_single, 1, *verdict.badness
+        return rank, is_single, _BY_REASONS, *verdict.badness
     harmed = len(outcome.stays_down) + len(outcome.left_behind) + len(outcome.offline_volumes)
-    load = max((trouble.amount for trouble in outcome.troubles), default=0.0) if verdict is None else 0.0
-    return rank, is_single, 0, harmed, load, outcome.repair_seconds or outcome.longest_down_seconds
+    load = 0.0
+    if verdict is None:
+        load = max((trouble.amount for trouble in outcome.troubles), default=0.0)
+    seconds = outcome.repair_seconds or outcome.longest_down_seconds
+    return rank, is_single, _BY_HARM, harmed, load, seconds
 
 
 def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
     """Return those of the overloaded nodes whose processors aren't the problem."""
     busy = {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.PROCESSORS}
-    if outcome.verdict and (load := outcome.verdict.reason(ReasonCode.OVERLOADED, ReasonCode.PROCESSORS_SHORT)):
-        busy.update(load.nodes)
+    if outcome.verdict is not None:
+        overload = outcome.verdict.reason(ReasonCode.OVERLOADED, ReasonCode.PROCESSORS_SHORT)
+        if overload is not None:
+            busy.update(overload.nodes)
     return {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.MEMORY} - busy
 
 
@@ -179,8 +186,10 @@ def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
         for reason in verdict.reasons[1:]:
             reason_rating = rating if reason.code.verdict is verdict.value else reason.code.verdict.rating
             yield Remark(reason_rating, f"{capitalized(reason_clause(cluster, reason))}.")
-    elif outcome.doubt and (harm := _harm(outcome, cluster) or _price(outcome, cluster)) and outcome.is_survived:
-        yield Remark(Rating.WARNING, tr("With the values that the lab assumes, {harm}.", harm=harm))
+    elif outcome.doubt and outcome.is_survived:
+        harm = _harm(outcome, cluster) or _price(outcome, cluster)
+        if harm:
+            yield Remark(Rating.WARNING, tr("With the values that the lab assumes, {harm}.", harm=harm))
     if outcome.has_quorum and not outcome.is_survived:
         yield from _other_consequences(outcome, cluster, rating)
 
@@ -201,9 +210,12 @@ def _other_consequences(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating
 
 def _troubles(outcome: WhatIfOutcome) -> Iterator[Remark]:
     """Yield the worst trouble of each kind that the verdict doesn't tell."""
+    if not outcome.is_survived:
+        return
     for aspect in Aspect:
         troubles = [trouble for trouble in outcome.troubles if trouble.aspect is aspect]
-        if not troubles or not outcome.is_survived or (outcome.verdict is not None and aspect in _COVERED_BY_VERDICT):
+        is_in_verdict = outcome.verdict is not None and aspect in _COVERED_BY_VERDICT
+        if is_in_verdict or not troubles:
             continue
         worst = max(troubles, key=lambda trouble: trouble.amount)
         others = len(troubles) - 1
