@@ -9,7 +9,7 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.finding import jobs_in
+from hvgui.gui.jobs.finding import JOB_TASK_KINDS, jobs_in
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, job_name, seconds_left, share_of_time
@@ -19,6 +19,7 @@ from hvgui.gui.style.translate import counted
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
 
+_OF_WHOLE_CLUSTER = ("shut-down-cluster", "start-cluster")
 _MAX_ALIKE = 3
 """More tasks of one kind than this are one job, such as the start of a folder of VMs."""
 
@@ -78,7 +79,10 @@ def _own_operations(view: ClusterView) -> list[Operation]:
 
 
 def _own_tasks(view: ClusterView) -> Iterator[Task]:
-    """Leave out the migrations that belong to a drain, a failback or rolling maintenance."""
+    """Leave out the migrations that belong to a drain, a failback or rolling maintenance.
+
+    The same goes for the stops and starts of VMs when the whole cluster stops or starts.
+    """
     cluster = view.cluster
     running = cluster.operations.running
     busy_nodes = {operation.node for operation in running}
@@ -87,8 +91,10 @@ def _own_tasks(view: ClusterView) -> Iterator[Task]:
         busy_nodes.update(cluster.maintenance.batch)
         targets.update(cluster.maintenance.batch)
     sources = busy_nodes & {node.id for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
+    is_whole_cluster_busy = any(operation.request in _OF_WHOLE_CLUSTER for operation in running)
     for task in cluster.tasks.values():
         is_part = task.kind.is_migration and (task.source in sources or task.target in targets)
+        is_part = is_part or (is_whole_cluster_busy and task.kind not in JOB_TASK_KINDS)
         if not is_part and not task.state.has_ended:
             yield task
 

@@ -18,6 +18,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.maintenance_status import maintenance_result
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
+from hvgui.gui.jobs.running import running_jobs
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
@@ -156,6 +157,8 @@ def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtb
     page = visible_page(app, "shut down cluster")
     qtbot.waitUntil(lambda: "3 virtual machines will be offline" in label_text(page, "verdict"))
     press(qtbot, page)
+    qtbot.waitUntil(lambda: bool(cluster.tasks))
+    assert len(running_jobs(app.window.context.cluster_view)) == 1, "saving the VMs is a part of it"
     _play(app)
     qtbot.waitUntil(lambda: not any(node.has_power for node in cluster.nodes.values()))
     qtbot.waitUntil(actions["cluster.start"].isEnabled)

@@ -168,9 +168,9 @@ class AddNodeJob(RequestJob):
         ]
 
     def _lines(self, before_bytes: float, after_bytes: float) -> tuple[Line, Line]:
-        """Return the past and the forecast. The forecast stays after the end, when the new level has no past yet."""
+        """Return the past and the forecast. Without a change to come, the present level goes on."""
         past, forecast = step_lines(self, before_bytes, after_bytes)
-        if self.phase is JobPhase.DONE:
+        if not len(forecast[0]):
             forecast = self.now_seconds + np.array([0.0, SECONDS_BEFORE]), np.full(2, past[1][-1])
         return past, forecast
 
