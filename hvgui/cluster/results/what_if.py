@@ -135,6 +135,8 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Whether it's the drain of a real cluster, whose blackouts aren't known to the millisecond."""
     time_range: TimeRange | None = None
     """That of `seconds`, if a drain depends on a speed that is a guess."""
+    is_repair_speed_assumed: bool = False
+    """Whether `repair_seconds` is that of a real pool, whose speed of rebuilding a drive isn't known."""
 
     @property
     def duration_text(self) -> str:

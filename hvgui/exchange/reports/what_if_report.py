@@ -83,7 +83,10 @@ def repair_text(outcome: WhatIfOutcome) -> str:
     if outcome.repair_seconds is None:
         return "The pool has room to rebuild the drive, but its volumes stay degraded while a node is away."
     time = format_seconds(rounded(outcome.repair_seconds))
-    return f"The pool has room to rebuild the drive, and is healthy again after an estimated {time}."
+    text = f"The pool has room to rebuild the drive, and is healthy again after an estimated {time}"
+    if outcome.is_repair_speed_assumed:
+        return f"{text}, at a speed that is only assumed."
+    return f"{text}."
 
 
 def pool_sentences(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:

@@ -22,7 +22,13 @@ _LINKS = {
     Guess.MIGRATION_SPEED: "Enter the time of an earlier one",
     Guess.LINK_SPEED: "Enter it",
 }
-_LEARNED_BY_FOLLOWING = (Guess.STORAGE_SPEED, Guess.MIGRATION_SPEED)
+_LEARNED_BY_FOLLOWING = (Guess.STORAGE_SPEED, Guess.EARLIER_COPIES, Guess.MIGRATION_SPEED)
+
+
+def _how_to_narrow_while_following(guess: Guess) -> str:
+    if guess in _LEARNED_BY_FOLLOWING:
+        return tr("Enter it in a rehearsal. Measured jobs also narrow the range.")
+    return tr("Enter it in a rehearsal to narrow the range.")
 
 
 class GuessLine(QWidget):
@@ -48,14 +54,16 @@ class GuessLine(QWidget):
         bridge = self._context.bridge
         is_followed = bridge is not None and bridge.following is not None
         is_local = time_range.guess is Guess.STORAGE_SPEED and time_range.san is None
-        doubt = time_range.doubt
-        if is_followed and not is_local and time_range.guess in _LEARNED_BY_FOLLOWING:
-            doubt += " " + tr("Jobs that hvgui measures narrow the range.")
-        self.doubt.setText(doubt)
         link_text = _LINKS.get(time_range.guess, "")
+        can_be_narrowed = bool(link_text) and not is_local
+        doubt = time_range.doubt
+        if is_followed and can_be_narrowed:
+            # A dialog would cut it off in the same row.
+            doubt += "\n" + _how_to_narrow_while_following(time_range.guess)
+        self.doubt.setText(doubt)
         self.link.setText(tr(link_text))
         # Only a lab's values can be corrected.
-        self.link.setVisible(bool(link_text) and not is_followed and not is_local)
+        self.link.setVisible(can_be_narrowed and not is_followed)
 
     def _narrow(self) -> None:
         if self.time_range is not None:

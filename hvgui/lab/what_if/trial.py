@@ -157,7 +157,7 @@ def with_repair(outcome: WhatIfOutcome, world: World, began_ns: int, pause: Paus
     if left_seconds == inf:
         return outcome
     seconds = (world.now_ns - began_ns) / NANOSECONDS + left_seconds
-    return replace(outcome, seconds=seconds, repair_seconds=seconds)
+    return replace(outcome, seconds=seconds, repair_seconds=seconds, is_repair_speed_assumed=is_imported(world.cluster))
 
 
 # Drains

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.releases.profiles import PROFILES
@@ -141,3 +142,12 @@ def test_partition_does_not_count_a_node_that_is_down_as_in_the_cluster():
     run.advance_to(world, nanoseconds(600.0), Silent())
     preview = _preview(world, PartitionNetwork(((NODE3,),)))
     assert preview.brief.outcome == "No more nodes will leave the cluster. It still runs without NODE3."
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("collected", ["", "2026-11-02T09:00:00+00:00"])
+def test_only_a_real_pool_rebuilds_at_an_assumed_speed(collected: str) -> None:
+    world = new_world(replace(pool_record(4), collected=collected))
+    text = _preview(world, FailDrive(NODE1, 1)).brief.text
+    assert "healthy again after" in text
+    assert ("only assumed" in text) is bool(collected)

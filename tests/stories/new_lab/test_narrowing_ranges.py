@@ -8,6 +8,9 @@ import pytest
 
 from disk_cases import Grove
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.tasks import Guess
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.values.ids import SanId
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
@@ -16,6 +19,7 @@ from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
+from hvgui.gui.widgets.guess_line import GuessLine
 from live_dialogs import assert_in_view, chart_of, right_click
 from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
 
@@ -122,3 +126,15 @@ def test_no_blackout_is_promised_to_the_millisecond(qtbot, real):
     texts += [page.answer.text, *(side.figures.text() for side in page.sides)]
     assert [text for text in texts if re.search(r"\d ms|\d\.\d s", text)] == []
     assert " to " in page.sides[1].figures.text().partition(",")[0]
+
+
+@pytest.mark.thorough
+def test_followed_cluster_says_how_a_range_gets_narrower(follow, tmp_path):
+    window = follow(Grove(tmp_path).cluster.record()).app.window
+    line = GuessLine(window.context, window)
+    measurable = (Guess.STORAGE_SPEED, Guess.EARLIER_COPIES, Guess.MIGRATION_SPEED)
+    for guess in Guess:
+        line.show_range(TimeRange(60.0, 30.0, 120.0, guess, SanId(0), "SAN"))
+        assert line.link.isHidden()
+        assert ("Measured jobs" in line.doubt.text()) is (guess in measurable)
+        assert ("in a rehearsal" in line.doubt.text()) is (guess is not Guess.FILE_SIZE)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 import pytest
+from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind, LunUse
 from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS
@@ -155,6 +156,15 @@ def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished)
     assert left[0] > left[-1] == 0
     assert np.interp(job.start_seconds + REBALANCE_AFTER_SECONDS, times, left) == pytest.approx(left[0], rel=0.01)
     assert "add room for" in dialog.answer.brief.sentence
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("collected", ["", "2026-11-02T09:00:00+00:00"])
+def test_only_a_real_pool_copies_at_an_assumed_speed(qtbot, furnished, collected):
+    app = furnished(replace(sample("hyperconverged"), collected=collected))
+    dialog = opened(app, node_ref(0), "pool.add-drives", RequestDialog)
+    until_verdict(qtbot, dialog, "will have copied")
+    assert ("only assumed" in dialog.answer.text) is bool(collected)
 
 
 def _extend_fullest_volume(qtbot, app):

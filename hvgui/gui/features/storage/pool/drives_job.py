@@ -10,6 +10,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.pool_capacity import usable_bytes, usual_resiliency, with_new_drives
 from hvgui.cluster.rules.pool_health import RepairProgress, copy_progress, repair_progress, why_unhealthy
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
@@ -169,9 +170,11 @@ class DrivesJob(RequestJob):
         if seconds < 1.0:
             return tr("The pool will have nothing to copy.")
         size = format_bytes(self.forecast.line(PoolBytesLeft())[1].max(initial=0.0))
-        return tr(
-            "In about {time}, the pool will have copied {size}.", time=format_seconds(rounded(seconds)), size=size
-        )
+        template = "In about {time}, the pool will have copied {size}."
+        if is_imported(self.cluster):
+            # The model has no source for how real pools' speeds spread, so there is no range to give.
+            template = "In about {time}, the pool will have copied {size}, at a speed that is only assumed."
+        return tr(template, time=format_seconds(rounded(seconds)), size=size)
 
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         if self.replaced:
