@@ -86,7 +86,7 @@ def extended(brief: Brief, remarks: Iterable[Remark] = (), details: Iterable[Det
     # A plain note never changes the color.
     reasons = [remark for remark in all_remarks if remark.rating is not Rating.IN_PROGRESS]
     if reasons and reasons[0].rating.rank > brief.rating.rank:
-        return _led_by(brief, reasons[0])
+        return led_by(brief, reasons[0])
     return replace(brief, remarks=tuple(remark for remark in all_remarks if remark.text != brief.sentence))
 
 
@@ -99,10 +99,10 @@ def judged(brief: Brief, verdict: Remark) -> Brief:
     if verdict.rating.rank <= brief.rating.rank:
         return replace(brief, rating=verdict.rating)
     reasons = (remark for remark in brief.remarks if remark.rating is verdict.rating)
-    return _led_by(brief, next(reasons, verdict))
+    return led_by(brief, next(reasons, verdict))
 
 
-def _led_by(brief: Brief, reason: Remark) -> Brief:
+def led_by(brief: Brief, reason: Remark) -> Brief:
     """Return the answer with a remark as its sentence. The former sentence becomes the outcome, or a remark."""
     remarks = [remark for remark in brief.remarks if remark.text != reason.text]
     outcome = brief.outcome

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from hvgui.cluster.results.brief import Brief
-from hvgui.cluster.results.incident import IncidentAccount
+from hvgui.cluster.results.incident import IncidentAccount, VmOutage
 from hvgui.cluster.values.ids import NodeId, VmId
 
 
@@ -16,6 +16,8 @@ class FailurePreview(msgspec.Struct, frozen=True, kw_only=True):
     brief: Brief
     outages: tuple[IncidentAccount, ...] = ()
     """The outages as the What happened page will show them. Some failures, such as that of a drive, cause none."""
+    network_losses: tuple[VmOutage, ...] = ()
+    """The VMs that run while clients can't reach them."""
     targets: dict[VmId, NodeId] = {}
     """The VMs that run on another node afterward."""
     offline: tuple[VmId, ...] = ()

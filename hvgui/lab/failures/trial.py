@@ -21,6 +21,7 @@ from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, Silent, World
+from hvgui.lab.failures.network_losses import NetworkLosses
 from hvgui.lab.failures.rest import MAX_SECONDS, run_to_rest
 from hvgui.lab.incidents.from_events import account_of_events
 from hvgui.requests.checks.pool_checks import volume_names
@@ -45,11 +46,13 @@ def try_failure(
     should_stop: Callable[[], bool] = lambda: False,
     max_seconds: float = MAX_SECONDS,
     min_seconds: float = 0.0,
+    losses: NetworkLosses | None = None,
 ) -> FailureTrial:
     """Return what the requests do if they are made at once. The simulation isn't changed.
 
     `should_stop` is called between steps. It may sleep, raise an exception, or end the trial early.
     `min_seconds` pass even if the cluster rests meanwhile, such as until a planned repair.
+    `losses` gets the VMs that lose their network.
     """
     copy = undisturbed_copy(world)
     recorder = Recorder()
@@ -58,7 +61,11 @@ def try_failure(
         answer = run.apply(copy, request, recorder)
         if not answer.accepted:
             return FailureTrial(world, copy, recorder, answer, is_at_rest=False)
+    if losses is not None:
+        losses.note(copy.cluster, copy.now_ns, recorder.events, ())
     is_at_rest = run_to_rest(copy, recorder, should_stop, max_seconds, min_seconds)
+    if losses is not None:
+        losses.note(copy.cluster, copy.now_ns, recorder.events, recorder.tasks)
     return FailureTrial(world, copy, recorder, answer, is_at_rest=is_at_rest)
 
 

@@ -13,11 +13,11 @@ from msgspec.structs import replace
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect, Assessment
-from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
+from hvgui.cluster.results.brief import Brief, Detail, Remark, extended, led_by
 from hvgui.cluster.results.failure_preview import FailurePreview
-from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
+from hvgui.cluster.results.incident import IncidentAccount, VmOutage, VmRecovery
 from hvgui.cluster.results.incident_text import down_text
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import quorum_status
@@ -25,7 +25,9 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.engine.state.world import World
+from hvgui.exchange.reports.incident_rows import by_priority
 from hvgui.exchange.reports.what_if_report import repair_text
+from hvgui.lab.failures.network_losses import NetworkLosses, is_lasting
 from hvgui.lab.failures.trial import FailureTrial, outages_in, try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of
 from hvgui.lab.forecasts.forecast import MAX_SECONDS_FOLLOWED, failure_in, forecast_of_trial
@@ -42,7 +44,7 @@ from hvgui.requests.storage.pool import FailDrive
 
 RANDOM_FAILURES_SECONDS = 1_800.0
 """How long random failures are tried."""
-_WARNINGS_BEYOND_TRIAL = frozenset({"redirected", "shared-disks-lost", "vms-cut-off", "no-heartbeats"})
+_WARNINGS_BEYOND_TRIAL = frozenset({"redirected", "shared-disks-lost", "no-heartbeats"})
 """Codes of the warnings about effects that stop no VM, and which the trial therefore doesn't show."""
 
 
@@ -58,7 +60,8 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         return _preview_random_failures(world, requests, is_late)
     failures = [request for request in requests if not isinstance(request, RestoreLater)]
     waits_seconds = [request.after_seconds for request in requests if isinstance(request, RestoreLater)]
-    trial = try_failure(world, requests, is_late, min_seconds=max(waits_seconds, default=0.0))
+    losses = NetworkLosses(world.cluster)
+    trial = try_failure(world, requests, is_late, min_seconds=max(waits_seconds, default=0.0), losses=losses)
     if not trial.answer.accepted:
         brief = Brief(str(trial.answer.problems[0]), Rating.BAD)
         return FailurePreview(asked_ns=world.now_ns, brief=brief, is_complete=False)
@@ -73,12 +76,14 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
     forecast = forecast_of_trial(trial, failures[-1], rated_failure)
     aftermath = forecast.aftermath or aftermath_of(trial.before, trial.world, trial.offline)
     outages = tuple(outages_in(trial.world, trial.recorder))
+    network_losses = losses.beyond(outages)
     was_up = [node.id for node in trial.before.nodes.values() if node.is_up]
     warnings = [problem for failure in failures for problem in failure.check(trial.before)]
     brief = forecast.brief or Brief(forecast.message)
     if rated_failure is None:
         brief = _with_restarts_first(brief, trial)
         brief = extended(brief, _remarks(trial, outages, warnings))
+        brief = _with_network_losses(brief, trial, network_losses)
     brief = _with_full_nodes(brief, forecast.consequences)
     if isinstance(requests[0], PartitionNetwork) and trial.has_quorum:
         brief = replace(brief, outcome=_partition_text(trial), remarks=(*brief.remarks, *_as_note(brief.outcome)))
@@ -89,6 +94,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         asked_ns=world.now_ns,
         brief=replace(brief, details=(*brief.details, *_as_detail(advice))),
         outages=outages,
+        network_losses=network_losses,
         # A VM that was migrating anyway isn't moved by the failure.
         targets={vm: node for vm, node in aftermath.targets.items() if not _was_already_migrating(trial, vm, node)},
         offline=aftermath.offline,
@@ -108,6 +114,34 @@ def _with_restarts_first(brief: Brief, trial: FailureTrial) -> Brief:
     if not trial.fates or brief.rating is not Rating.WARNING or not brief.outcome:
         return brief
     return Brief(brief.outcome, Rating.WARNING, brief.reasons, brief.details)
+
+
+def _with_network_losses(brief: Brief, trial: FailureTrial, losses: Sequence[VmOutage]) -> Brief:
+    """Return the answer with the VMs that clients can't reach. They come first, unless VMs stop for longer."""
+    lasting = [loss for loss in losses if is_lasting(loss)]
+    passing = [loss for loss in losses if not is_lasting(loss)]
+    remarks = []
+    if lasting:
+        remarks.append(Remark(Rating.BAD, f"{_will_lose_network(lasting)} until it's restored."))
+    if passing:
+        remarks.append(Remark(Rating.WARNING, f"{_will_lose_network(passing)} for {down_text(passing)}."))
+    if not remarks or trial.offline or not trial.has_quorum or (trial.fates and not lasting):
+        return extended(brief, remarks)
+    first, *others = remarks
+    first = replace(first, rating=worst_rating(first.rating, brief.rating))
+    if moved_count := sum(loss.came_back_on != loss.ran_on for loss in passing):
+        moved = f"{moved_count:,} {plural(moved_count, 'VM', 'VMs')}"
+        others.append(Remark(Rating.IN_PROGRESS, f"The cluster will move {moved} to nodes that have the network."))
+    brief = extended(led_by(brief, first), others)
+    if trial.fates:
+        return brief
+    # "None stays offline" would read as an all-clear.
+    return replace(brief, outcome="No VM will be restarted, but clients can't reach a VM without its network.")
+
+
+def _will_lose_network(losses: Sequence[VmOutage]) -> str:
+    names = list_names([loss.name for loss in by_priority(losses)])
+    return f"{names} will lose {plural(len(losses), 'its', 'their')} network"
 
 
 def _with_full_nodes(brief: Brief, worsening: Assessment) -> Brief:

@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
+from hvgui.cluster.records.vms import NetworkAdapter
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.incident_text import down_text
 from hvgui.cluster.results.rating import Rating
@@ -21,12 +22,12 @@ from hvgui.lab.what_if.failure_preview import preview_failure
 from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
 from hvgui.requests.failover.repairs import RestoreLater, repair_of
 from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.requests.network.cluster_networks import PartitionNetwork
+from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailLun, FailPath
 from pool_labs import pool_record
-from small_cluster import MIGRATION, small_record, small_vm
+from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 
 NODE1, NODE2, NODE3 = map(NodeId, range(3))
 
@@ -98,6 +99,37 @@ def test_partition_names_the_side_that_keeps_running():
 def test_answer_has_the_downtime_of_the_chart(failure):
     preview = _preview(_world(), failure)
     assert down_text(_vms(preview.outages)) in preview.brief.sentence
+
+
+def _world_with_clients(*, protected=True):
+    adapter = NetworkAdapter("Network Adapter", "", CLIENTS, protected=protected)
+    vms = tuple(replace(small_vm(number, owner=number), adapters=(adapter,)) for number in range(3))
+    return new_world(small_record(vms=vms, nodes=3, profile=PROFILES["2022"]))
+
+
+@pytest.mark.parametrize(
+    ("failures", "names"),
+    [
+        ([CutLink(NODE2, CLIENTS)], "VM01"),
+        ([CutLink(node, CLIENTS) for node in (NODE1, NODE2, NODE3)], "VM00, VM01 and VM02"),
+        ([PartitionNetwork(((NODE3,),), CLIENTS)], "VM02"),
+    ],
+)
+def test_answer_leads_with_the_vms_that_lose_their_network(failures, names):
+    lasting = _preview(_world_with_clients(protected=False), *failures).brief
+    assert lasting.sentence.startswith(f"{names} will lose")
+    assert lasting.rating is Rating.BAD
+    repairs = [RestoreLater(repair_of(failure), 30.0) for failure in failures]
+    passing = _preview(_world_with_clients(protected=False), *failures, *repairs)
+    assert passing.brief.sentence.startswith(f"{names} will lose")
+    assert passing.brief.rating is Rating.WARNING
+    assert {loss.down_seconds for loss in passing.network_losses} == {30.0}
+
+
+def test_vm_that_had_no_network_before_is_not_counted():
+    world = _world_with_clients(protected=False)
+    run.apply(world, CutLink(NODE2, CLIENTS), Silent())
+    assert not _preview(world, CutLink(NODE2, MIGRATION)).network_losses
 
 
 def test_vms_without_their_lun_are_paused_until_the_timeout():

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
 from failure_dialog import forecast_text, open_failure, simulate_failure
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import NetworkAdapter
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -16,10 +18,10 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.failures import faults
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref
+from hvgui.gui.model.objects import Kind, Ref, drive_ref, link_ref, node_ref
 from hvgui.requests.nodes.failures import CrashNode
 from pool_labs import pool_record
-from small_cluster import MIGRATION, small_record, small_vm
+from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 from user_actions import cluster_of, press, run_command, select_object, visible_widget
 
 
@@ -169,6 +171,34 @@ def test_result_keeps_the_overload_that_was_forecast(qtbot, furnished):
     _run_to_end(qtbot, app, dialog)
     assert "NODE1 is low on memory" in dialog.answer.text
     assert _cards(dialog)["NODE1"].state == "Overloaded"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("protected", [True, False])
+def test_vm_without_its_network_has_a_row_before_and_after_the_failure(qtbot, furnished, protected):
+    vm = replace(small_vm(), adapters=(NetworkAdapter("Network Adapter", "", CLIENTS, protected=protected),))
+    app = furnished(small_record(vms=(vm,), nodes=3, profile=PROFILES["2022"]))
+    select_object(app, link_ref(NodeId(0), CLIENTS))
+    dialog = open_failure(app)
+    assert forecast_text(qtbot, dialog).startswith("VM00 will lose its network")
+    assert "All VMs" not in _rows(dialog)
+    foreseen = _rows(dialog)["VM00"]
+    assert foreseen.down_label == "No network"
+
+    press(qtbot, dialog)
+    _run_to_end(qtbot, app, dialog)
+    if not protected:
+        qtbot.waitUntil(lambda: bool(dialog.job.network_losses))
+        assert _rows(dialog)["VM00"].spans[-1].ended_ns is None
+        assert dialog.answer.text.startswith("VM00 has no network.")
+        assert dialog.answer.brief.rating is Rating.BAD
+        press(qtbot, dialog, "cancel job")
+    qtbot.waitUntil(lambda: bool(_rows(dialog)["VM00"].ending))
+    assert "All VMs" not in _rows(dialog)
+    assert dialog.answer.text.startswith("VM00 had no network for")
+    assert "interrupted" not in dialog.answer.text
+    if protected:
+        assert _rows(dialog)["VM00"].ending == foreseen.ending
 
 
 def _open_on_drive(qtbot, furnished):

@@ -17,7 +17,7 @@ from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS, DriveState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.failure_preview import FailurePreview
-from hvgui.cluster.results.incident import IncidentAccount, StateSpan
+from hvgui.cluster.results.incident import IncidentAccount, StateSpan, VmOutage
 from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.rules.pool_health import RepairProgress, present_outage, repair_progress, unprotected_bytes
 from hvgui.cluster.values.ids import VmId
@@ -32,6 +32,7 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.recovery_query import RecoveryQuery
 from hvgui.gui.style.translate import tr
+from hvgui.lab.failures.network_losses import NetworkLosses, is_lasting
 from hvgui.lab.forecasts.preview import PreviewQuestion, UnprotectedBytes
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.repairs import repair_of
@@ -74,6 +75,9 @@ class FailureJob(Job[FailureDraft]):
         self.recovery.changed.connect(self._on_recovery)
         self.account: IncidentAccount | None = None
         """The outages that the failure has caused so far, merged into one."""
+        self.network_losses: tuple[VmOutage, ...] = ()
+        """The VMs that have run without their network since the failure."""
+        self._losses: NetworkLosses | None = None
         self._outages: Sequence[IncidentAccount] = ()
         self._outage_keys: set[str] = set()
         self._vms_of_account: set[VmId | None] = set()
@@ -83,6 +87,7 @@ class FailureJob(Job[FailureDraft]):
         """None: the forecast of the rest is still to come."""
         self._is_over = False
         bridge.world_replaced.connect(self._notice_undo)
+        bridge.frame_arrived.connect(self._note_network_losses)
 
     @classmethod
     def of_task(cls, bridge: Bridge, task: Task) -> Self:
@@ -174,11 +179,12 @@ class FailureJob(Job[FailureDraft]):
         if not self.trial_query.is_current:
             self.trial = None
         self._outage_keys = set()
+        self._losses = NetworkLosses(self.cluster)
         self._recovery_end_ns = None
         self._is_over = False
         self._trial_end_ns = self.bridge.time_ns + nanoseconds(draft.back_after_seconds or 0.0)
         if self.trial is not None:
-            last_ns = _last_moment_ns(_spans_of(self.trial.outages), self.trial.asked_ns)
+            last_ns = _last_moment_ns(_spans_of(self.trial), self.trial.asked_ns)
             self._trial_end_ns = max(self._trial_end_ns, self.bridge.time_ns + last_ns - self.trial.asked_ns)
         super().begin(draft)
 
@@ -190,6 +196,8 @@ class FailureJob(Job[FailureDraft]):
         if self.began_ns is None:
             self.account = None
             self._outages = ()
+            self._losses = None
+            self.network_losses = ()
             return
         revision = self.bridge.account.revision()
         if revision == self._account_revision and self._outages:
@@ -203,6 +211,18 @@ class FailureJob(Job[FailureDraft]):
             self._outages = own
             self.account = merged_outages(own)
             self._vms_of_account = {vm.vm for outage in own for vm in outage.vms}
+
+    def _note_network_losses(self, frame: Frame) -> None:
+        """This goes on after the job's end, for as long as the failure or a loss lasts."""
+        if self._losses is None or not frame.events or self.bridge.is_in_past:
+            return
+        if not (self.phase.is_active or self.repairs() or any(map(is_lasting, self.network_losses))):
+            return
+        self._losses.note(self.cluster, self.bridge.time_ns, frame.events, frame.ended_tasks)
+        losses = self._losses.beyond(self._outages)
+        if losses != self.network_losses:
+            self.network_losses = losses
+            self.changed.emit()
 
     def _belongs_to_job(self, outage: IncidentAccount) -> bool:
         """Return whether a part of an outage has failed since the job began. The outage itself may be older."""
@@ -372,8 +392,10 @@ def merged_outages(outages: Sequence[IncidentAccount]) -> IncidentAccount | None
     )
 
 
-def _spans_of(outages: Iterable[IncidentAccount]) -> Iterator[StateSpan]:
-    for outage in outages:
+def _spans_of(trial: FailurePreview) -> Iterator[StateSpan]:
+    for loss in trial.network_losses:
+        yield from loss.spans
+    for outage in trial.outages:
         for part in outage.parts:
             yield from part.spans
         for vm in outage.vms:
