@@ -146,11 +146,16 @@ def _will_lose_network(losses: Sequence[VmOutage]) -> str:
 
 def _with_full_nodes(brief: Brief, worsening: Assessment) -> Brief:
     """Return the answer with the nodes that the restarts leave low on memory, which the picture marks as overloaded."""
-    nodes = sorted(statement.subject for statement in worsening.about(Aspect.MEMORY) if statement.node is not None)
+    statements = [statement for statement in worsening.about(Aspect.MEMORY) if statement.node is not None]
+    nodes = sorted(statement.subject for statement in statements)
     if not nodes or brief.rating is not Rating.GOOD:
         return brief
     sentence = f"{brief.sentence} {list_names(nodes)} will be low on memory."
-    return replace(brief, sentence=sentence, rating=Rating.WARNING)
+    # As remarks, the figures would repeat the sentence.
+    figures = tuple(statement.forecast for statement in statements)
+    remarks = tuple(remark for remark in brief.remarks if remark.text not in figures)
+    details = (*brief.details, Detail("Memory afterward", figures))
+    return replace(brief, sentence=sentence, rating=Rating.WARNING, remarks=remarks, details=details)
 
 
 def _remarks(trial: FailureTrial, outages: Sequence[IncidentAccount], warnings: Sequence[Problem]) -> Iterator[Remark]:

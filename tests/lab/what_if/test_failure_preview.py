@@ -165,6 +165,8 @@ def test_restarts_that_fill_a_node_are_not_green():
     assert preview.overloaded_nodes == (NODE2,)
     assert preview.brief.rating is Rating.WARNING
     assert preview.brief.sentence.endswith("None stays offline. NODE2 will be low on memory.")
+    assert preview.brief.text.count("low on memory") == 1
+    assert "its VMs will use" in preview.brief.details[-1].lines[0]
     assert "Why these nodes?" in [detail.link for detail in preview.brief.details]
 
 
