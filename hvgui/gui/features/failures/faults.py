@@ -126,8 +126,8 @@ _NO_NETWORK = "This cluster has no network."
 _ON_NETWORK = (Kind.LINK, Kind.NETWORK)
 
 POWER = Fault("node", FaultGroup.NODE, "Loses power", "&Node", (Kind.NODE,), _nodes)
-HANG = Fault("hang", FaultGroup.NODE, "Cluster service hangs", "&Node", (Kind.NODE,), _nodes)
-SERVICE = Fault("service", FaultGroup.NODE, "Cluster service crashes", "&Node", (Kind.NODE,), _nodes)
+HANG = Fault("hang", FaultGroup.NODE, "Service hangs", "&Node", (Kind.NODE,), _nodes)
+SERVICE = Fault("service", FaultGroup.NODE, "Service crashes", "&Node", (Kind.NODE,), _nodes)
 PLACE = Fault(
     "place", FaultGroup.PLACE, "Loses power", "Site or r&ack", (Kind.PLACE,), _places, "No node has a site or a rack."
 )

@@ -38,8 +38,8 @@ _CLICKABLE = (faults.POWER, faults.HANG, faults.SERVICE, faults.PLACE, faults.LI
 _HINTS = {
     **dict.fromkeys(_CLICKABLE, "Or click a node in the picture."),
     faults.POWER: "Or click a node in the picture. With Ctrl, several fail together.",
-    faults.HANG: "The node and its VMs keep running, until Windows restarts the node.",
-    faults.SERVICE: "The node keeps running, and the service restarts by itself.",
+    faults.HANG: "The Cluster service hangs. The node and its VMs keep running, until Windows restarts the node.",
+    faults.SERVICE: "The node keeps running, and the Cluster service restarts by itself.",
     faults.DRIVE: "Or click a drive in the picture.",
     faults.PARTITION: "Click a node in the picture to change its side, or select it with Page Down and press Space.",
 }
