@@ -36,6 +36,7 @@ from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.lab.failures.network_losses import is_lasting
 
 _FADED_OPACITY = 0.25
+_HEADING_LINES = 2
 _TRIAL_SHOWN_NS = nanoseconds(5.0)
 """How long after a failure its trial may stand in for the forecast of the recovery."""
 _MARKS = {
@@ -176,7 +177,12 @@ class FailureGraphs(QWidget):
     def _share_height(self) -> None:
         """Let the picture give way to the chart's last rows and its legend."""
         self._drives_area.setFixedHeight(min(self.drives.height(), self.height() // 2))
-        room = self.height() - self.picture.minimumSizeHint().height() - self._column.spacing()
+        picture_height = self.picture.minimumSizeHint().height()
+        if self._job.draft.sides:
+            # The headings of the sides come on top of the cards.
+            picture_height += _HEADING_LINES * self.picture.cards.inks.line
+        self.picture.setMinimumHeight(min(picture_height, self.height() // 2))
+        room = self.height() - picture_height - self._column.spacing()
         if self._job.draft.drives:
             room = 0
         self._chart_area.setMinimumHeight(max(0, min(self.chart.height(), room)))
