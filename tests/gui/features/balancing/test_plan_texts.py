@@ -119,7 +119,7 @@ def test_verdict_begins_with_the_n_minus_1_capacity_that_a_plan_costs(office_bri
     assert brief.rating.value == "warning"
 
 
-@pytest.mark.parametrize(("was_covered", "rating"), [(False, Rating.GOOD), (True, Rating.BAD)])
+@pytest.mark.parametrize(("was_covered", "rating"), [(False, Rating.IN_PROGRESS), (True, Rating.BAD)])
 def test_only_capacity_that_the_plan_costs_colors_it(office_bridge: Bridge, was_covered: bool, rating: Rating) -> None:
     plan = plan_over(office_bridge.cluster)
     first = replace(plan.nodes[0], covered_before=was_covered, covered_after=False)

@@ -77,6 +77,9 @@ def _with_moves(cluster: Cluster, plan: BalancePlan) -> Brief:
     effort = _effort_text(cluster, plan)
     if price := _lost_cover_text(cluster, plan):
         return Brief(price, Rating.WARNING, (Remark(Rating.IN_PROGRESS, gain),), outcome=effort)
+    if plan.assessment.n_minus_1 == "no":
+        # A green check would read as an all-clear for a cluster that can't sustain a failure.
+        return Brief(gain, Rating.IN_PROGRESS, outcome=effort)
     return Brief(gain, Rating.GOOD, outcome=effort)
 
 
