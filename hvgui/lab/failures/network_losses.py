@@ -17,6 +17,7 @@ from hvgui.cluster.values.units import in_seconds
 
 _FAILURE_CODES = ("link-cut", "network-partitioned")
 _REPAIR_CODES = ("link-restored", "network-healed")
+NETWORK_CODES = (*_FAILURE_CODES, *_REPAIR_CODES)
 _BACK = (VmRecovery.RESTARTED, VmRecovery.RESUMED)
 
 
@@ -31,7 +32,7 @@ class NetworkLosses:
         """Look at the cluster. The events and tasks since the last look tell when each change happened."""
         outages = NetworkOutages(cluster)
         moved_ns = {task.vm: task.ended_ns or now_ns for task in ended_tasks if task.source != task.target}
-        failed_ns = min((event.time_ns for event in events if event.code in _FAILURE_CODES), default=now_ns)
+        failed_ns = min((event.time_ns for event in events if event.code in _FAILURE_CODES), default=None)
         repaired_ns = max((event.time_ns for event in events if event.code in _REPAIR_CODES), default=now_ns)
         for vm_id, loss in list(self._losses.items()):
             vm = cluster.vms.get(vm_id)
@@ -44,7 +45,8 @@ class NetworkLosses:
             earlier = self._losses.get(vm.id)
             if vm.id in self._lost_before or (earlier is not None and is_lasting(earlier)):
                 continue
-            span = StateSpan(SpanState.DOWN, moved_ns.get(vm.id, failed_ns), None)
+            causes_ns = [time_ns for time_ns in (failed_ns, moved_ns.get(vm.id)) if time_ns is not None]
+            span = StateSpan(SpanState.DOWN, max(causes_ns, default=now_ns), None)
             self._losses[vm.id] = VmOutage(
                 name=vm.name,
                 recovery=VmRecovery.WAITING,

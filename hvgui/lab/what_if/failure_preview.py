@@ -227,14 +227,17 @@ def _with_rebuild(brief: Brief, trial: FailureTrial, failure: Request, pause: Ca
 
 def _preview_random_failures(world: World, requests: Sequence[Request], is_late: Callable[[], bool]) -> FailurePreview:
     seconds = RANDOM_FAILURES_SECONDS
-    trial = try_failure(world, requests, is_late, max_seconds=seconds, min_seconds=seconds)
+    losses = NetworkLosses(world.cluster)
+    trial = try_failure(world, requests, is_late, max_seconds=seconds, min_seconds=seconds, losses=losses)
     outages = tuple(outages_in(trial.world, trial.recorder))
+    network_losses = losses.beyond(outages)
     failure_count = sum(event.code == "chaos" for event in trial.recorder.events)
-    vm_count = len({vm.vm for outage in outages for vm in outage.vms})
+    vm_count = len({vm.vm for outage in outages for vm in outage.vms} | {loss.vm for loss in network_losses})
     span = format_seconds(in_seconds(trial.world.now_ns - world.now_ns))
     sentence = (
         f"In the first {span}, there will be {failure_count:,} {plural(failure_count, 'failure', 'failures')}, "
         f"and {vm_count:,} {plural(vm_count, 'VM', 'VMs')} will be interrupted."
     )
     # Later failures may do anything, so the answer is never green.
-    return FailurePreview(asked_ns=world.now_ns, brief=Brief(sentence, Rating.WARNING), outages=outages)
+    brief = Brief(sentence, Rating.WARNING)
+    return FailurePreview(asked_ns=world.now_ns, brief=brief, outages=outages, network_losses=network_losses)

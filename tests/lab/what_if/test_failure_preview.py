@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
+from hvgui.cluster.records.settings import FaultKind
 from hvgui.cluster.records.vms import NetworkAdapter
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.incident_text import down_text
@@ -24,6 +25,7 @@ from hvgui.requests.failover.repairs import RestoreLater, repair_of
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailLun, FailPath
 from pool_labs import pool_record
@@ -124,6 +126,12 @@ def test_answer_leads_with_the_vms_that_lose_their_network(failures, names):
     assert passing.brief.sentence.startswith(f"{names} will lose")
     assert passing.brief.rating is Rating.WARNING
     assert {loss.down_seconds for loss in passing.network_losses} == {30.0}
+
+
+def test_random_link_failures_count_the_vms_that_get_their_network_back():
+    chaos = StartChaos(30.0, (FaultKind.LINK,), chaos_seed=1, mended_after_seconds=10.0)
+    losses = _preview(_world_with_clients(protected=False), chaos).network_losses
+    assert any(loss.down_seconds for loss in losses)
 
 
 def test_vm_that_had_no_network_before_is_not_counted():
