@@ -17,6 +17,7 @@ from hvgui.cluster.rules.pool_capacity import capacity, unallocated_bytes
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.thin_volumes import promised_bytes
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.powershell import cim_session, comment, get, is_2012, quoted, steps
@@ -46,6 +47,13 @@ class LunExtension:
     def new_bytes(self) -> int:
         """Return its size afterward."""
         return self.old_bytes + self.more_bytes
+
+    @property
+    def is_old_size_assumed(self) -> bool:
+        """Return whether any new size may be larger than the real one. A pool's figures depend on the old size."""
+        if self.volume is None or self.in_pool is not None:
+            return False
+        return not is_size_known(self.cluster, self.volume)
 
     @property
     def footprint_bytes(self) -> int:
@@ -95,7 +103,7 @@ class LunExtension:
         san = self.cluster.sans[self.lun.san]
         if not (self.lun.up and san.up) or (self.volume is not None and self.volume.state is VolumeState.OFFLINE):
             yield Problem("offline", f"Can't extend {self.name} because it is offline.", "Bring it back first.")
-        elif self.more_bytes < MIN_STEP_BYTES:
+        elif self.more_bytes < MIN_STEP_BYTES and not self.is_old_size_assumed:
             text = f"{self.name} already has {format_bytes(self.old_bytes)}."
             yield Problem("size", text, "Enter a size that is at least 1 GB larger.")
         elif self.new_bytes > MAX_LUN_BYTES:
@@ -103,9 +111,20 @@ class LunExtension:
             yield Problem("size", text, "Enter a smaller size.")
         elif self.in_pool is not None:
             yield from self._pool_problems(self.in_pool)
+        elif self.volume is not None and self.is_old_size_assumed:
+            yield self._assumed_size_problem(self.volume)
         elif is_imported(self.cluster):  # A made-up SAN has room for anything.
             text = f"hvgui doesn't know whether {san.name} has another {format_bytes(self.more_bytes)} free."
             yield warning("san-space-unknown", text, "Check that in its management tool.")
+
+    def _assumed_size_problem(self, volume: Volume) -> Problem:
+        size = format_bytes(self.new_bytes)
+        least_bytes = volume.used_bytes + MIN_STEP_BYTES
+        if self.new_bytes < least_bytes:
+            return Problem("size", f"{size} is too small for {self.name}.", "Enter a larger size.")
+        text = f"The size of {self.name} wasn't read, so it isn't known whether {size} is larger."
+        san = san_name(self.cluster, self.lun.san)
+        return warning("san-space-unknown", text, f"Check that, and the free space of {san}, in its management tool.")
 
     def _pool_problems(self, volume: PoolVolume) -> Iterator[Problem]:
         if outage := present_outage(self.cluster):
@@ -140,7 +159,10 @@ class LunExtension:
         size_bytes = self.lun.size_bytes + self.more_bytes
         if self.in_pool is not None:
             return self._pool_powershell(size_bytes)
-        on_san = comment(f"On {san_name(cluster, self.lun.san)}, extend {self.lun.name} to {format_bytes(size_bytes)}.")
+        instruction = f"On {san_name(cluster, self.lun.san)}, extend {self.lun.name} to {format_bytes(size_bytes)}."
+        if self.is_old_size_assumed:
+            instruction += " Its size wasn't read: never make it smaller."
+        on_san = comment(instruction)
         if self.volume is None or self.volume.share or not is_2012(cluster):
             return steps(on_san, comment("Where the disk is online, rescan and extend its volume in Disk Management."))
         session = "-CimSession $owner"

@@ -6,8 +6,11 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.guests import with_known_disks
+from hvgui.cluster.rules.sources import note_new_assumption
+from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
@@ -22,10 +25,17 @@ if TYPE_CHECKING:
 def _extend(world: World, request: ExtendVolume | ExtendLun) -> None:
     count_bytes(world)
     extension = request.extension(world.cluster)
+    sizes = f"to {format_bytes(extension.new_bytes)}"
+    if not extension.is_old_size_assumed:
+        sizes = f"from {format_bytes(extension.old_bytes)} {sizes}"
+    volume = extension.volume
+    is_unread = volume is not None and not is_use_known(world.cluster, volume)
     for record in extension.records():
         world.cluster.put(record)
+    if volume is not None and is_unread:
+        # Otherwise the new size would count as entered, and with it the use.
+        note_new_assumption(world.cluster, Input.VOLUME_SIZE, world.cluster.volumes[volume.id])
     _extend_pass_through_disks(world, extension)
-    sizes = f"from {format_bytes(extension.old_bytes)} to {format_bytes(extension.new_bytes)}"
     world.log_event(
         "volume-extended", f"{extension.name} was extended {sizes}", details=about_luns(world.cluster, extension.lun.id)
     )

@@ -110,7 +110,8 @@ class ExtendJob(RequestJob):
     def views(self) -> list[GraphView]:
         extension = self.extension
         new_size = place_size(self.after, self.place)
-        size = step_view(self, tr("Size"), extension.old_bytes, extension.new_bytes)
+        title = tr("Assumed size") if extension.is_old_size_assumed else tr("Size")
+        size = step_view(self, title, extension.old_bytes, extension.new_bytes)
         if self._old_size is None or new_size is None or not self.knows_free_space:
             return [size]
         past = PastUse()
@@ -168,7 +169,8 @@ def _draw_space(bar: SpaceBar, job: ExtendJob) -> None:
         bar.show_place(job.cluster, job.place, SpaceChange(free_label=free_label))
         return
     is_done = job.phase is JobPhase.DONE
-    change = SpaceChange(done_share=float(is_done), gained_bytes=job.extension.more_bytes, free_label=free_label)
+    gained_bytes = 0 if job.extension.is_old_size_assumed else job.extension.more_bytes
+    change = SpaceChange(done_share=float(is_done), gained_bytes=gained_bytes, free_label=free_label)
     bar.show_place(job.cluster if is_done else job.after, job.place, change)
 
 
@@ -224,6 +226,8 @@ def _proposed_bytes(now: LunExtension) -> int:
 
 
 def _about(now: LunExtension) -> str:
+    if now.is_old_size_assumed:
+        return tr("The size of {name} wasn't read.", name=now.name)
     size = format_bytes(now.old_bytes)
     sentences = [tr("{name} has {size}.", name=now.name, size=size)]
     if now.volume is not None and is_use_known(now.cluster, now.volume):
