@@ -16,6 +16,7 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.gaps import is_memory_unread
 from hvgui.cluster.rules.quorum import stays_until_ns
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
@@ -353,6 +354,10 @@ def _needs_memory(cluster: Cluster, vm: VirtualMachine) -> bool:
     return vm.state is VmState.CRITICAL or (task is not None and task.kind is TaskKind.QUICK_MIGRATION)
 
 
+def _has_unread_vm(cluster: Cluster, tiles: tuple[VmTile, ...]) -> bool:
+    return is_imported(cluster) and any(cluster.vms[VmId(tile.vm)].unread_memory for tile in tiles)
+
+
 def _footer(
     cluster: Cluster, node: Node, tiles: tuple[VmTile, ...], outlines: list[VmTile], landings: Mapping[VmId, NodeId]
 ) -> str:
@@ -363,6 +368,8 @@ def _footer(
         if waiting:
             return counted(len(waiting), "{count} VM unmonitored", "{count} VMs unmonitored")
         return ""
+    if is_memory_unread(cluster, node.id) or _has_unread_vm(cluster, tiles):
+        return tr("Free memory unknown")
     reserved = {task.vm for task in cluster.tasks_on(node.id) if task.reserved_bytes} if outlines else set()
     coming = sum(tile.size_bytes for tile in outlines if tile.vm not in reserved)
     free_bytes = cluster.free_bytes_on(node.id) - coming

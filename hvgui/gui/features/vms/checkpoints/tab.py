@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QSplitter, QToolButton, QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
@@ -48,9 +49,7 @@ class SnapshotsTab(QWidget):
         self._shown: VirtualMachine | None = None
         self.tree = SnapshotTree(self)
         self.chain = ChainView(self)
-        self.empty = Label(
-            tr("No snapshots. Take a snapshot so that you can return to the current state."), self, role="muted"
-        )
+        self.empty = Label("", self, role="muted")
         self.parts = QSplitter(Qt.Orientation.Vertical, self)
         self.buttons: dict[str, QToolButton] = {}
         self._build()
@@ -119,6 +118,10 @@ class SnapshotsTab(QWidget):
         self._update_buttons(vm)
 
     def _update_buttons(self, vm: VirtualMachine) -> None:
+        text = tr("No snapshots. Take a snapshot so that you can return to the current state.")
+        if is_imported(self._cluster_view.cluster) and not vm.reported.are_checkpoints_read:
+            text = tr("The snapshots of this VM weren't read, so it isn't known whether it has any.")
+        self.empty.setText(text)
         self.empty.setVisible(not vm.snapshots)
         self.parts.setVisible(bool(vm.snapshots))
         chosen = self.tree.chosen if vm.snapshots else NOW

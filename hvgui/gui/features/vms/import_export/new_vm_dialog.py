@@ -11,6 +11,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, memory_file_bytes
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
@@ -229,7 +230,10 @@ class NewVmPicture(QWidget):
         others_bytes = node.memory_bytes - max(0, cluster.free_bytes_on(node.id)) - vm.assigned_bytes
         own_bytes = vm.assigned_bytes or vm.memory.settings.startup_bytes
         title = tr("Memory of {node} with the new VM", node=node.name)
-        self.memory_bar.show_room(title, others_bytes, own_bytes, node.memory_bytes)
+        caption = ""
+        if doubt_on_free_memory(cluster, node.id):
+            caption = tr("New {size}, free memory unknown", size=format_bytes(own_bytes))
+        self.memory_bar.show_room(title, others_bytes, own_bytes, node.memory_bytes, caption)
 
     def _draw_space(self, vm: VirtualMachine, place: StoragePlace) -> None:
         job = self._job
