@@ -122,12 +122,17 @@ def copy_time_text(cluster: Cluster, vm: VirtualMachine) -> str:
 
     Empty: the time rests on no guess.
     """
+    work = copy_work(cluster, vm)
+    return "" if work is None else format_time_range(work.low_seconds, work.high_seconds)
+
+
+def copy_work(cluster: Cluster, vm: VirtualMachine) -> StorageWork | None:
+    """Return the work of copying all files of a VM. None: its time rests on no guess."""
     if not vm.disks:
-        return ""
+        return None
     unread_bytes = max_unread_bytes(cluster, vm)
     known_bytes = sum(disk.file_bytes for disk in files(vm.snapshots, vm.disks).values())
-    work = storage_work(cluster, WorkKind.COPY, vm.disks[0], known_bytes, offloading.NO_OFFLOAD, unread_bytes)
-    return "" if work is None else format_time_range(work.low_seconds, work.high_seconds)
+    return storage_work(cluster, WorkKind.COPY, vm.disks[0], known_bytes, offloading.NO_OFFLOAD, unread_bytes)
 
 
 def _speeds(cluster: Cluster, san: San | None, kind: WorkKind, offload: Offload) -> _Speeds:

@@ -90,6 +90,8 @@ class StepForecast(msgspec.Struct, frozen=True):
     """Whether the forecast is for a real cluster, whose blackouts aren't known to the millisecond."""
     slow_interruption_seconds: float = 0.0
     """The longest blackout at the slow end of its migration's range."""
+    has_unread_size: bool = False
+    """Whether it copies a file whose size has no known limit, so that its duration has none either."""
 
     @property
     def max_interruption_seconds(self) -> float:
@@ -122,6 +124,8 @@ class StepForecast(msgspec.Struct, frozen=True):
     @property
     def duration(self) -> str:
         """How long it took, in words."""
+        if self.has_unread_size:
+            return "unknown time"
         if self.range_seconds is not None:
             return format_time_range(self.fast_seconds, self.slow_seconds)
         return format_seconds(self.seconds) if self.seconds >= 1.0 else "under 1 s"
@@ -373,9 +377,12 @@ class Runbook(msgspec.Struct, frozen=True):
     @property
     def duration(self) -> str:
         """Return the total duration in words."""
-        if self.range_seconds is None:
-            return format_seconds(self.seconds)
-        return format_time_range(*self.range_seconds)
+        text = format_seconds(self.seconds)
+        if self.range_seconds is not None:
+            text = format_time_range(*self.range_seconds)
+        if any(step.forecast.has_unread_size for step in self.steps):
+            return f"{text} plus an unknown time"
+        return text
 
 
 # Rewriting commands

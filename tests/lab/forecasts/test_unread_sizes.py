@@ -9,12 +9,14 @@ import pytest
 
 from barely_read import GB, barely_read, barely_read_record
 from hvgui import Lab
+from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
-from hvgui.requests.vms.import_and_clone import CloneVm
+from hvgui.requests.storage.extend_volume import ExtendVolume
+from hvgui.requests.vms.import_and_clone import CloneVm, RecordExport
 
 SLOWEST_BYTES_PER_SECOND = 25e6
 
@@ -45,6 +47,21 @@ def test_copy_of_an_unread_file_may_take_as_long_as_a_full_one(tmp_path: Path, k
     assert answer.time_range is not None
     assert answer.time_range.high_seconds == pytest.approx(120 * GB / SLOWEST_BYTES_PER_SECOND, rel=0.1)
     assert any("can take up to 120 GB" in problem.message for problem in answer.problems)
+
+
+@pytest.mark.parametrize("size_gb", [800, 1024, 2048])
+def test_unread_volume_is_extended_with_a_warning_and_stays_unread(tmp_path: Path, size_gb: int) -> None:
+    inventory = barely_read()
+    del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"]
+    lab, _ = _lab(tmp_path, inventory)
+    cluster = lab.world.cluster
+    assert ExtendVolume(VolumeId(1), 0).refusals(cluster)
+    assert "never make it smaller" in ExtendVolume(VolumeId(1), size_gb * GB).powershell(cluster)
+    lab.ask(ExtendVolume(VolumeId(1), size_gb * GB))
+    assert any("size of Volume2 wasn't read" in str(warning) for warning in lab.warnings)
+    volume = cluster.volumes[VolumeId(1)]
+    assert volume.size_bytes == size_gb * GB
+    assert not is_use_known(cluster, volume)
 
 
 def test_assumed_virtual_size_is_no_upper_bound(tmp_path: Path) -> None:
@@ -84,3 +101,17 @@ def test_unread_path_is_no_refusal_without_a_shared_volume(tmp_path: Path) -> No
     task = lab.live_migrate("WEB02", "HV1")
     lab.run_until_idle()
     assert task.state == "succeeded"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("has_limit", "duration"), [(True, "up to 90 min"), (False, "unknown time")])
+def test_runbook_gives_the_export_of_an_unread_file_time(tmp_path: Path, has_limit: bool, duration: str) -> None:
+    inventory = barely_read()
+    if not has_limit:
+        del inventory["vms"][-1]["HardDrives"][0]["Size"]
+    lab, vm = _lab(tmp_path, inventory)
+    lab.ask(RecordExport(vm, "/exports"))
+    script_path, _ = lab.save_runbook(tmp_path / "steps.ps1")
+    script = script_path.read_text(encoding="utf-8-sig")
+    assert f"Export WEB02  {duration}" in script
+    assert f"{duration} in total" in script

@@ -53,6 +53,7 @@ from hvgui.lab.batch.runbook_making.timing import (
     is_within,
     spans_between,
     start_of_part_ns,
+    with_export_time,
 )
 from hvgui.lab.batch.runbook_making.twins import DisconnectedTwins, with_safe_choice
 from hvgui.lab.file.reading import LoggedRequest
@@ -67,6 +68,7 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
+from hvgui.requests.vms.import_and_clone import RecordExport
 from hvgui.requests.vms.snapshots import DeleteSnapshot, default_name
 
 Watcher = Callable[[float, float, str], None]
@@ -505,6 +507,8 @@ class RunbookReplay:
         forecast = forecast_of_tasks(cluster, tasks, in_seconds(ended_ns - began_ns))
         if replayed.seconds_alone is not None:
             forecast = replace(forecast, seconds=replayed.seconds_alone)
+        if isinstance(replayed.request, RecordExport):
+            forecast = with_export_time(forecast, cluster, replayed.request.vm)
         if isinstance(replayed.request, PatchNodes):
             step = with_stops_of_tasks(step, cluster, tasks)
         return with_interruptions_counted(with_forecast(step, forecast))

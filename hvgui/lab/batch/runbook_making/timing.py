@@ -11,10 +11,11 @@ from hvgui.cluster.records.settings import MaintenancePlan, RepairWait
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.time_ranges import range_of_task, time_range_of
+from hvgui.cluster.rules.time_ranges import copy_work, range_of_task, time_range_of
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size, max_unread_bytes
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import Calendar
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.runbook.maintenance_steps import DRAIN, TIMED_PARTS
 from hvgui.exchange.runbook.plan import RunbookStep, StepForecast
@@ -37,6 +38,19 @@ def forecast_of_tasks(cluster: Cluster, tasks: Sequence[Task], seconds: float) -
         is_real=is_imported(cluster),
         slow_interruption_seconds=max((_slow_blackout_seconds(cluster, task) for task in tasks), default=0.0),
     )
+
+
+def with_export_time(forecast: StepForecast, cluster: Cluster, vm_id: VmId) -> StepForecast:
+    """Return the forecast of an export, which takes no time in a lab but copies the files on a real cluster."""
+    vm = cluster.vms.get(vm_id)
+    if vm is None:
+        return forecast
+    if has_unread_file_size(cluster, vm) and not max_unread_bytes(cluster, vm):
+        return replace(forecast, has_unread_size=True)
+    work = copy_work(cluster, vm)
+    if work is None:
+        return forecast
+    return replace(forecast, range_seconds=(work.low_seconds, work.high_seconds))
 
 
 def _slow_blackout_seconds(cluster: Cluster, task: Task) -> float:
