@@ -46,6 +46,17 @@ def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
 
 
 @pytest.mark.thorough
+def test_answer_names_the_vm_that_is_starting(qtbot: QtBot, app: Application) -> None:
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmForm)
+    dialog = page.window()
+    qtbot.waitUntil(lambda: main_button(page).isEnabled())
+    main_button(page).click()
+    qtbot.waitUntil(lambda: dialog.brief().sentence.endswith(" is starting."))
+    assert dialog.brief().sentence == f"{dialog.job.created_vm.name} is starting."
+
+
+@pytest.mark.thorough
 def test_refused_vm_has_no_graph_of_its_own_and_its_field_is_marked(qtbot: QtBot, app: Application) -> None:
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmForm)

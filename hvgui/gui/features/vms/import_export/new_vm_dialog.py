@@ -161,9 +161,10 @@ class NewVmJob(RequestJob):
         return tr(template, vm=vm.name, node=node_name(self.cluster, vm.owner), when=when, count=vm.clients.connections)
 
     def activity(self) -> str:
-        if self._start is None:
+        vm = self.vm
+        if self._start is None or vm is None:
             return tr("Creating the virtual machine...")
-        return tr("{vm} is starting.", vm=self.parts[0].vm_name)
+        return tr("{vm} is starting.", vm=vm.name)
 
     def result(self) -> Brief:
         vm = self.created_vm
