@@ -52,12 +52,21 @@ def open_correction(context: CommandContext, mark: SourceMark) -> None:
 
 
 def _correction(
-    context: CommandContext, sentence: str, field: Field[Any], request_of: Callable[[Ref, int], Request], name: str
+    context: CommandContext,
+    sentence: str,
+    field: Field[Any],
+    request_of: Callable[[Ref, int], Request],
+    name: str,
+    *,
+    can_confirm: bool = False,
 ) -> RequestQuestion:
-    """Return a dialog that asks for one number of the selected objects. `sentence` contains `{names}`."""
+    """Return a dialog that asks for one number of the selected objects. `sentence` contains `{names}`.
+
+    `can_confirm`: whether the number can be saved as it is shown.
+    """
 
     def requests() -> list[Request]:
-        if not field.is_edited:
+        if not field.is_edited and not can_confirm:
             return []
         if field.value <= 0:
             raise ValueError(tr("{field} must be more than 0", field=without_mnemonic(field.caption)))
@@ -78,11 +87,17 @@ def _correction(
 
 
 def _vm_memory(context: CommandContext) -> RequestQuestion:
-    startup_bytes = context.cluster.vms[context.vms()[0]].memory.settings.startup_bytes
-    field = memory_size("startup memory", tr("Startup &memory"), startup_bytes)
+    vm = context.cluster.vms[context.vms()[0]]
+    field = memory_size("startup memory", tr("Startup &memory"), vm.memory.settings.startup_bytes)
     sentence = "What is the real memory of {names}?"
     return _correction(
-        context, sentence, field, lambda ref, size_bytes: CorrectVmSize(ref.vm, size_bytes, 0), "vm size"
+        context,
+        sentence,
+        field,
+        lambda ref, size_bytes: CorrectVmSize(ref.vm, size_bytes, 0),
+        "vm size",
+        # The size that was assumed or tried may be the real one.
+        can_confirm=len(context.refs) == 1 and vm.unread_memory is not None,
     )
 
 

@@ -5,15 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from msgspec.structs import replace
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.gaps import open_gaps_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.commands import DYNAMIC_MEMORY_COMMANDS
+from hvgui.gui.model.labels.sources import SourceMark
 from hvgui.gui.settings.vm_pages.vm_page import CommandButtons, VmPage
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring
 from hvgui.gui.widgets.forms.fields import memory_size
 from hvgui.requests.checks.memory_checks import MIN_BYTES
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -29,13 +33,38 @@ class MemoryPage(VmPage):
     def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe how much memory the VM may have."""
         settings = vm.memory.settings
-        if not settings.dynamic:
-            return tr("Static, {size}", size=format_bytes(settings.startup_bytes))
-        least = format_bytes(settings.least_bytes)
-        most = format_bytes(settings.most_bytes)
-        return tr("Dynamic, {least} to {most}", least=least, most=most)
+        text = tr("Static, {size}", size=format_bytes(settings.startup_bytes))
+        if settings.dynamic:
+            least = format_bytes(settings.least_bytes)
+            most = format_bytes(settings.most_bytes)
+            text = tr("Dynamic, {least} to {most}", least=least, most=most)
+        if vm.unread_memory is not None:
+            return tr("{memory} (assumed)", memory=text)
+        return text
+
+    def shape(self) -> object:
+        return self._needs_correction()
+
+    def _needs_correction(self) -> bool:
+        """Return whether the page is about one VM of a lab, whose real memory was neither read nor entered."""
+        if len(self.records) != 1 or self.subject.context.is_following:
+            return False
+        return any(open_gaps_of(self.cluster, (Topic.VM_MEMORY,), (), self.first.id))
+
+    def _add_correction_card(self) -> None:
+        text = tr("The memory of this VM wasn't read. A change below is only a trial, and doesn't say what it has.")
+        button = push_button(tr("&Enter the real memory..."), "correct memory", self._correct)
+        row = QWidget()
+        row.setLayout(hbox(button, spring(), margins=0))
+        self.card("", Explanation(text, role=""), row)
+
+    def _correct(self) -> None:
+        mark = SourceMark(Input.VM_MEMORY, Source.ASSUMED, self.subject.refs, "", "")
+        self.subject.context.window.correct_input(mark)
 
     def build(self) -> None:
+        if self._needs_correction():
+            self._add_correction_card()
         if self.cluster.profile.features.dynamic_memory:
             values = Explanation(self._values, name="memory values", role="")
             self.card("", values, CommandButtons(self.subject, DYNAMIC_MEMORY_COMMANDS))
