@@ -132,6 +132,7 @@ _CLAUSES = {
 """Clauses by problem code, for one node and for several."""
 _DEFAULT_CLAUSES = ("{nodes} can't host it", "{nodes} can't host it")
 _VM_REMEDIES = {
+    "local-disk": "Move the storage of {vm} to a shared volume.",
     "local-dvd": "Eject the disc of {vm}.",
     "bound-device": "Shut {vm} down.",
     "protected-inner-switch": "Turn off Protected network for that adapter of {vm}.",
