@@ -218,6 +218,10 @@ class AddNodeJob(RequestJob):
         if verdict is None:
             return Brief(joined, Rating.GOOD)
         warnings = [remark for remark in self.draft.remarks if remark.rating.is_trouble]
+        if verdict.rating is Rating.UNKNOWN:
+            # The job has succeeded, so what can't be known about the cluster doesn't lead.
+            answer = brief_of(joined, Rating.GOOD, warnings)
+            return replace(answer, remarks=(*answer.remarks, Remark(Rating.UNKNOWN, verdict.sentence)))
         return extended(replace(verdict, outcome=joined), warnings)
 
     def step_of(self, part: JobPart) -> ListedStep:
