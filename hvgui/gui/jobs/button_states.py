@@ -94,6 +94,5 @@ def _after_the_end(job: Job[Any]) -> ButtonStates:
     text = job.again_text
     if job.phase in (JobPhase.FAILED, JobPhase.CANCELED):
         text = TRY_AGAIN
-    return ButtonStates(
-        main=ButtonState(tr(text), job.why_frozen()), close=ButtonState(tr("Close")), hint=job.why_frozen()
-    )
+    why_not = job.why_frozen() or job.why_not_again()
+    return ButtonStates(main=ButtonState(tr(text), why_not), close=ButtonState(tr("Close")), hint=why_not)

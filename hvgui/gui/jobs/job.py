@@ -180,6 +180,10 @@ class Job(QObject, Generic[D]):
             return tr("The simulation has stopped.")
         return reason_of(self.bridge.timeline)
 
+    def why_not_again(self) -> str:
+        """Return why a job that has ended has nothing more to offer, or an empty string."""
+        return ""
+
     def why_not_send(self) -> str:
         """Return why the draft can't be sent, or an empty string."""
         if reason := self.why_frozen():

@@ -412,10 +412,16 @@ class DeleteCheckpointJob(CheckpointJob):
     def views(self) -> list[GraphView]:
         views = work_views(self, tr("Left to merge"), 0)
         # With another checkpoint, the VM's files keep growing.
-        left_count = len(self.vm.snapshots) - (self.phase is JobPhase.DRAFTING)
-        if not views and left_count <= 0:
+        is_last = len(self.vm.snapshots) <= 1
+        if not views and is_last and self.phase is JobPhase.DRAFTING:
             views = self._week_views(tr("Without deleting"))
         return [*views, *self._space_views()]
+
+    def why_not_again(self) -> str:
+        vms = (self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms)
+        if self.phase is JobPhase.DONE and not any(vm.snapshots for vm in vms):
+            return tr("No snapshot is left to delete.")
+        return ""
 
     def step_of(self, part: JobPart) -> ListedStep:
         step = super().step_of(part)
