@@ -84,6 +84,8 @@ class TargetRow:
     """The explanation of the rating as a tooltip."""
     spoken: str = ""
     """The same explanation with one sentence per line."""
+    is_rated: bool = True
+    """False if its stars rest on something that wasn't read, so that they aren't shown."""
 
 
 def target_row(cluster: Cluster, target: Target) -> TargetRow:
@@ -189,7 +191,7 @@ def _is_explanation_key(event: QKeyEvent) -> bool:
 
 def _describe(item: QTreeWidgetItem, row: TargetRow) -> None:
     """Give an item the texts for the tooltip, for screen readers and for finding it by typing."""
-    rating = stars_text(row.stars) if row.node is not None else ""
+    rating = stars_text(row.stars) if row.node is not None and row.is_rated else ""
     description = row.spoken or row.note
     item.setText(0, row.name)
     item.setToolTip(0, description)
@@ -253,7 +255,8 @@ def _paint_first_line(painter: QPainter, line: QRect, row: TargetRow, name_color
     bold = semibold(painter.font())
     metrics = QFontMetrics(bold)
     room = line.width()
-    if row.stars > 0:
+    has_stars = row.is_rated and row.stars > 0
+    if has_stars:
         room -= _STARS + _BESIDE_NAME
     free_width = painter.fontMetrics().horizontalAdvance(row.free) + _BESIDE_NAME
     # A narrow list leaves out the free memory. The note says enough about it.
@@ -264,7 +267,7 @@ def _paint_first_line(painter: QPainter, line: QRect, row: TargetRow, name_color
     painter.setFont(bold)
     painter.setPen(name_color)
     painter.drawText(line, _ONE_LINE, name)
-    if row.stars > 0:
+    if has_stars:
         left = min(max(_STARS_AT, metrics.horizontalAdvance(name) + _BESIDE_NAME), room + _BESIDE_NAME)
         _paint_stars(painter, _LEFT + left, line.center().y(), row.stars)
 

@@ -61,6 +61,11 @@ def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None)
     return notes
 
 
+def is_doubted(target: Target) -> bool:
+    """Return whether a node only suits the VM if something that wasn't read is as assumed."""
+    return target.is_suitable and any(problem.code == "not-read" for problem in target.problems)
+
+
 def _trouble(target: Target, reported: set[Problem], *, is_chosen: bool) -> str:
     """Return what speaks against a node. The `reported` problems are already in the answer, and aren't repeated."""
     unreported = [problem for problem in target.problems if problem not in reported]
@@ -71,7 +76,7 @@ def _trouble(target: Target, reported: set[Problem], *, is_chosen: bool) -> str:
         return tr("Can't host it")
     if target.uncovered and not is_chosen:
         return tr("The cluster would lose its N-1 capacity")
-    if any(problem.code == "not-read" for problem in target.problems):
+    if is_doubted(target):
         return tr("May not be able to host it")
     return target.drawbacks.text
 
