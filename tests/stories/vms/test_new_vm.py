@@ -46,7 +46,9 @@ def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
 
 
 @pytest.mark.thorough
-def test_answer_names_the_vm_that_is_starting(qtbot: QtBot, app: Application) -> None:
+def test_answer_names_the_vm_that_is_starting(qtbot: QtBot, app: Application, monkeypatch: pytest.MonkeyPatch) -> None:
+    # The task can reach the window before its VM does, and then has no name.
+    monkeypatch.setattr(app.window.context.required_bridge.task_log, "vm_name_of", lambda _task: "")
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmForm)
     dialog = page.window()
