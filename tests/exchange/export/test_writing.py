@@ -232,7 +232,7 @@ def test_cancel_or_full_disk_leaves_no_files(tmp_path: Path, monkeypatch: pytest
         export_vm(plan, tmp_path, watch=stop)
     assert not list(tmp_path.iterdir())
     monkeypatch.setattr("shutil.disk_usage", lambda _path: type("Usage", (), {"free": 1000})())
-    with pytest.raises(VhdError, match=r"0\.98 KB is available"):
+    with pytest.raises(VhdError, match=r"1000 B is available"):
         export_vm(plan, tmp_path)
     assert not list(tmp_path.iterdir())
 
