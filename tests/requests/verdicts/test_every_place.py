@@ -14,7 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.sample_catalog import names_with_editions
-from hvgui.gui.features.health.what_if.answer import scenario_brief
+from hvgui.gui.features.health.what_if.answer import case_brief
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.lab.what_if.trial_verdicts import with_verdict
@@ -137,7 +137,7 @@ def test_drain_and_higher_load_are_only_green_if_the_nodes_were_read(is_read: bo
     world = lab_of(inventory, tmp_path).world
     for case in (WhatIfCase(WhatIfKind.DRAIN, (NodeId(0),)), WhatIfCase(WhatIfKind.LOAD, load_factor=1.2)):
         outcome = with_verdict(FailureVerdicts(world.cluster), run_trial(world, case))
-        brief = scenario_brief(outcome, world.cluster)
+        brief = case_brief(outcome, world.cluster)
         assert (brief.rating is Rating.UNKNOWN) is not is_read
         assert ("the memory of N2" in brief.sentence) is not is_read
 
