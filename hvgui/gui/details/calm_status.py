@@ -170,14 +170,8 @@ def _states_of_vms(cluster: Cluster, vms: list[VirtualMachine]) -> list[str]:
     states = []
     for vm in vms:
         group = alike.get(vm.state)
-        if (
-            group is None
-            or vm.owner not in known_nodes
-            or vm.is_template
-            or vm.is_failed
-            or vm.is_replica
-            or vm.pending
-        ):
+        has_own_text = vm.is_template or vm.is_failed or vm.is_replica or bool(vm.pending)
+        if group is None or has_own_text or vm.owner not in known_nodes:
             states.append(vm_status(cluster, vm))
         else:
             group.append(vm)

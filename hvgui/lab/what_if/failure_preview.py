@@ -125,7 +125,9 @@ def _with_network_losses(brief: Brief, trial: FailureTrial, losses: Sequence[VmO
         remarks.append(Remark(Rating.BAD, f"{_will_lose_network(lasting)} until it's restored."))
     if passing:
         remarks.append(Remark(Rating.WARNING, f"{_will_lose_network(passing)} for {down_text(passing)}."))
-    if not remarks or trial.offline or not trial.has_quorum or (trial.fates and not lasting):
+    loses_storage_or_quorum = bool(trial.offline) or not trial.has_quorum
+    are_stops_worse = bool(trial.fates) and not lasting
+    if not remarks or loses_storage_or_quorum or are_stops_worse:
         return extended(brief, remarks)
     first, *others = remarks
     first = replace(first, rating=worst_rating(first.rating, brief.rating))
