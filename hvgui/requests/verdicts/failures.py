@@ -23,11 +23,13 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
 from hvgui.cluster.rules.fault_domains import FaultDomain, has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.fault_doubts import SHARE_INSIDE
+from hvgui.cluster.rules.file_users import real_path
 from hvgui.cluster.rules.gaps import doubt_on_voting_node, doubts
 from hvgui.cluster.rules.pool_health import survives_any_two
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among, tally_of
 from hvgui.cluster.rules.storage_access import may_lose_storage_with
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity, offline_then
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
 from hvgui.requests.verdicts.vm_statements import broken_classes, rule_breakers
@@ -112,12 +114,17 @@ class FailureVerdicts:
         gaps = self.doubts_on(failure)
         topics = {gap.topic for gap in gaps}
         reasons = [reason for reason in reasons if topics.isdisjoint(_GAPS_THAT_VOID_REASON.get(reason.code, ()))]
+        offline = tuple(loss.offline)
+        is_voided = loss.answer == "no" and loss.reason not in reasons
+        if is_voided and (bound := self._bound_vms(failure, topics)):
+            reasons.append(Reason(ReasonCode.NO_HOST, bound))
+            offline = bound
         reasons += (Reason(ReasonCode.NOT_READ, gap=gap) for gap in gaps)
         if failure.nodes and loss.answer != "no" and (gap := doubt_on_voting_node(self.cluster)):
             reasons.append(Reason(ReasonCode.NOT_READ, gap=gap))
         verdict = FailureVerdict(failure, tuple(sorted(reasons, key=lambda reason: reason.code.order)))
         if verdict.value is VerdictValue.NO:
-            return replace(verdict, offline=tuple(loss.offline))
+            return replace(verdict, offline=offline)
         return verdict
 
     def of_each(self, failures: Iterable[Failure], max_effort: int = MAX_PLACED) -> Iterator[FailureVerdict]:
@@ -274,6 +281,18 @@ class FailureVerdicts:
     def doubts_on_drains(self) -> tuple[FactGap, ...]:
         """Return the unread facts that matter to draining and restarting the nodes one after the other."""
         return tuple(dict.fromkeys((*doubts(self.cluster, Question.DRAIN), *self.doubts_on_nodes())))
+
+    def _bound_vms(self, failure: Failure, unread: Collection[Topic]) -> tuple[VmId, ...]:
+        """Return the clustered VMs whose files are known to fail with their node, whatever room the others have."""
+        if Topic.VOLUMES in unread or Topic.CLUSTER_DISKS in unread:
+            return ()  # What looks like a local path may be on storage that wasn't listed.
+        bound = []
+        for vm in (vm for node in failure.nodes for vm in self.spare.failing_over_from(node)):
+            homes = [disk.local_node for disk in vm.disks if real_path(vm, disk)]
+            homes += [file.node for file in binding_files(vm)]
+            if any(home in failure.nodes for home in homes):
+                bound.append(vm.id)
+        return tuple(sorted(bound))
 
     def _matters(self, gap: FactGap, failure: Failure) -> bool:
         if gap.topic in _WITNESS_TOPICS:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
 from msgspec.structs import replace
 
+from barely_read import barely_read, barely_read_record
 from changed_clusters import NODE1, NODE2, NODE3, change, cluster_of, vm_on
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
@@ -145,3 +147,27 @@ def test_witness_that_the_cluster_serves_itself_is_not_counted_on(nodes: int, va
         assert of_node1(cluster).value == value
     cluster.put(SHARE)
     assert of_node1(cluster).value == "yes"
+
+
+@pytest.mark.parametrize("unread", ["MemoryCapacity", "LogicalProcessorCount"])
+@pytest.mark.parametrize(
+    ("local", "value"),
+    [("disk", VerdictValue.NO), ("configuration", VerdictValue.NO), ("unread path", VerdictValue.UNKNOWN)],
+)
+def test_local_file_is_a_no_when_the_room_of_other_nodes_was_not_read(
+    tmp_path: Path, unread: str, local: str, value: VerdictValue
+) -> None:
+    inventory = barely_read()
+    del inventory["hosts"][1]["VMHost"][unread]
+    del inventory["hosts"][1]["Processors"]
+    vm = inventory["vms"][0]
+    if local == "disk":
+        vm["HardDrives"][0]["Path"] = r"D:\VMs\DC01.vhdx"
+    elif local == "configuration":
+        vm["ConfigurationLocation"] = r"D:\VMs"
+    else:
+        del vm["HardDrives"][0]["Path"]
+    verdict = of_node1(Cluster(barely_read_record(tmp_path, inventory)))
+    assert verdict.value is value
+    assert verdict.offline == ((0,) if value is VerdictValue.NO else ())
+    assert verdict.reason(ReasonCode.NOT_READ)
