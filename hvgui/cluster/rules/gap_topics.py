@@ -107,7 +107,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.SWITCHES: TopicRules(_NODES, _MOVES, "the virtual switches"),
     Topic.VOLUMES: TopicRules(_VOLUMES, (*_STORED, Question.SPACE), "the state and size", "", Input.VOLUME_SIZE),
     Topic.VOLUME_STATES: TopicRules(_VOLUMES, _STORED, "the state"),
-    Topic.VOLUME_SPACE: TopicRules(_VOLUMES, _SPACE, "the size and use", "correct its capacity", Input.VOLUME_SIZE),
+    Topic.VOLUME_SPACE: TopicRules(_VOLUMES, _SPACE, "the size and use"),
     Topic.GROWTH: TopicRules(_CLUSTER, _SPACE, "the history of growth"),
     Topic.CLUSTER_DISKS: TopicRules(_CLUSTER, _STORED, "the cluster disks"),
     Topic.POOL: TopicRules(_CLUSTER, (Question.STORAGE,), "the storage pool"),

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGap, Question, Topic
+from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.rules.gaps import doubts
@@ -30,6 +30,10 @@ def unread_volumes(cluster: Cluster) -> list[FactGap]:
 
 def is_use_known(cluster: Cluster, volume: Volume) -> bool:
     """Return whether the used space of a volume is a figure to show. An estimate from a table is one."""
-    return is_size_known(cluster, volume) or not any(
-        volume.id in gap.volumes or not gap.volumes for gap in unread_volumes(cluster)
-    )
+    if is_size_known(cluster, volume):
+        # Only another reading closes such a gap, so the slower search for the open ones isn't needed.
+        gaps = [gap for gap in cluster.gaps.gaps if gap.topic is Topic.VOLUME_SPACE]
+    else:
+        gaps = unread_volumes(cluster)
+    asked_for = (gap for gap in gaps if gap.cause is not GapCause.NOT_ASKED)
+    return not any(volume.id in gap.volumes or not gap.volumes for gap in asked_for)

@@ -47,14 +47,14 @@ def outgrows_pool(cluster: Cluster, request: Request) -> bool:
     if not isinstance(request, ExtendVolume | ExtendLun):
         return False
     extension = request.extension(cluster)
-    return extension.in_pool is not None and extension.new_bytes > extension.largest_bytes()
+    return extension.is_pool_space_known and extension.new_bytes > extension.largest_bytes()
 
 
 def extension_text(extension: LunExtension) -> str:
     """Return the space that an extension gives, and then what it takes of a pool."""
     after = extension.cluster_afterward()
     text = _new_space_text(extension, after)
-    if extension.in_pool is None:
+    if extension.in_pool is None or not extension.is_pool_space_known:
         if not is_imported(after):  # A made-up SAN has room for anything.
             return text
         return f"If {after.sans[extension.lun.san].name} has the space, {text}"

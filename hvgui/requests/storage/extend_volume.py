@@ -23,7 +23,7 @@ from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.powershell import cim_session, comment, get, is_2012, quoted, steps
 from hvgui.requests.core.problems import Problem, blockers, lun_name, san_name, volume_name, warning
 from hvgui.requests.core.request import node_names
-from hvgui.requests.storage.pool import LARGE_VOLUME, MAX_ADVISED_BYTES, OVERCOMMITTED, uses_reserve
+from hvgui.requests.storage.pool import LARGE_VOLUME, MAX_ADVISED_BYTES, OVERCOMMITTED, POOL_SPACE_UNKNOWN, uses_reserve
 from hvgui.requests.storage.sans import LunRequest
 from hvgui.requests.storage.shared_volumes import MAX_LUN_BYTES, VolumeRequest, upgrade_warnings
 
@@ -50,15 +50,18 @@ class LunExtension:
 
     @property
     def is_old_size_assumed(self) -> bool:
-        """Return whether any new size may be larger than the real one. A pool's figures depend on the old size."""
-        if self.volume is None or self.in_pool is not None:
-            return False
-        return not is_size_known(self.cluster, self.volume)
+        """Return whether any new size may be larger than the real one."""
+        return self.volume is not None and not is_size_known(self.cluster, self.volume)
+
+    @property
+    def is_pool_space_known(self) -> bool:
+        """Return whether it's in a pool, and what it takes and leaves of that rests on no guess."""
+        return self.in_pool is not None and not self.cluster.pool.assumed and not self.is_old_size_assumed
 
     @property
     def footprint_bytes(self) -> int:
         """Return how much more of the pool it takes: at once, or as it fills if it's thin."""
-        return round(self.more_bytes * self._copies)
+        return round(max(0, self.more_bytes) * self._copies)
 
     @property
     def _copies(self) -> float:
@@ -109,10 +112,12 @@ class LunExtension:
         elif self.new_bytes > MAX_LUN_BYTES:
             text = f"{self.name} can't be larger than {format_bytes(MAX_LUN_BYTES)}."
             yield Problem("size", text, "Enter a smaller size.")
-        elif self.in_pool is not None:
-            yield from self._pool_problems(self.in_pool)
         elif self.volume is not None and self.is_old_size_assumed:
             yield self._assumed_size_problem(self.volume)
+            yield from self._missing_drives()
+        elif self.in_pool is not None:
+            yield from self._missing_drives()
+            yield from self._pool_problems(self.in_pool)
         elif is_imported(self.cluster):  # A made-up SAN has room for anything.
             text = f"hvgui doesn't know whether {san.name} has another {format_bytes(self.more_bytes)} free."
             yield warning("san-space-unknown", text, "Check that in its management tool.")
@@ -126,13 +131,17 @@ class LunExtension:
         san = san_name(self.cluster, self.lun.san)
         return warning("san-space-unknown", text, f"Check that, and the free space of {san}, in its management tool.")
 
-    def _pool_problems(self, volume: PoolVolume) -> Iterator[Problem]:
-        if outage := present_outage(self.cluster):
+    def _missing_drives(self) -> Iterator[Problem]:
+        if self.in_pool is not None and (outage := present_outage(self.cluster)):
             lacking = node_names(self.cluster, sorted(outage.nodes.union(node for node, _ in outage.drives)))
             text = f"Can't extend {self.name} while drives of {lacking} are missing."
             yield Problem("drives-missing", text, "Bring them back, or replace them.")
+
+    def _pool_problems(self, volume: PoolVolume) -> Iterator[Problem]:
         most_bytes = self.largest_bytes(with_reserve=True)
-        if volume.is_thin:
+        if not self.is_pool_space_known:
+            yield POOL_SPACE_UNKNOWN
+        elif volume.is_thin:
             if self.new_bytes > most_bytes:
                 yield OVERCOMMITTED
         elif self.new_bytes > most_bytes:

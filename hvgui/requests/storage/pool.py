@@ -92,6 +92,11 @@ OVERCOMMITTED = warning(
     "The thin volumes will be larger than the pool can hold. If it runs full, virtual machines are paused.",
     "Watch the pool, and add capacity in time.",
 )
+POOL_SPACE_UNKNOWN = warning(
+    "pool-space-unknown",
+    "It isn't known whether the pool has room, because a part of it wasn't read.",
+    "Check its free space with Get-StoragePool first.",
+)
 
 
 def uses_reserve(usable_bytes: int) -> Problem:
@@ -199,6 +204,8 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         usable = usable_bytes(cluster.pool, resiliency, self.mirror_share)
         if self.thin:
             return self._thin_problems(cluster, max_bytes)
+        if cluster.pool.assumed:
+            return (POOL_SPACE_UNKNOWN, *self._large_volume_warnings())
         if self.size_bytes > max_bytes:
             text = f"The pool has room for {format_bytes(max_bytes)} as {resiliency.value}, including its reserve."
             return (Problem("no-room", text, "Enter a smaller size, or select another resiliency."),)
@@ -214,6 +221,8 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
             return (
                 Problem("size", f"A volume can't be larger than {format_bytes(max_bytes)}.", "Enter a smaller size."),
             )
+        if cluster.pool.assumed:
+            return (POOL_SPACE_UNKNOWN, *self._large_volume_warnings())
         if room_bytes < GIB:
             return (Problem("no-room", "The pool is full.", "Add drives, or delete files on its thin volumes."),)
         promised_to_others = promised_bytes(cluster) * efficiency(cluster.pool, self.chosen(cluster), self.mirror_share)

@@ -15,7 +15,9 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.storage.corrections import CorrectVolumeSize
 from hvgui.requests.storage.extend_volume import ExtendVolume
+from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.vms.import_and_clone import CloneVm, RecordExport
 
 SLOWEST_BYTES_PER_SECOND = 25e6
@@ -115,3 +117,42 @@ def test_runbook_gives_the_export_of_an_unread_file_time(tmp_path: Path, has_lim
     script = script_path.read_text(encoding="utf-8-sig")
     assert f"Export WEB02  {duration}" in script
     assert f"{duration} in total" in script
+
+
+@pytest.mark.parametrize("size_gb", [1_300, 60_000])
+def test_assumed_pool_neither_passes_nor_refuses_a_size(tmp_path: Path, size_gb: int) -> None:
+    inventory = barely_read()
+    inventory["cluster"]["S2DEnabled"] = 1
+    lab, _ = _lab(tmp_path, inventory)
+    extension = ExtendVolume(VolumeId(0), size_gb * GB)
+    for request in (extension, CreateVolume("New", size_gb * GB)):
+        assert _codes(lab, request) == {"pool-space-unknown"}
+    answer = forecast(lab.world, extension, runs=1)
+    assert answer.result == "succeeded"
+    assert answer.brief is not None
+    assert answer.brief.outcome.startswith("If Storage Spaces Direct has the space")
+
+
+def test_unread_volume_in_a_pool_is_not_refused_for_its_assumed_size(tmp_path: Path) -> None:
+    inventory = barely_read()
+    inventory["cluster"]["S2DEnabled"] = 1
+    del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"]
+    lab, _ = _lab(tmp_path, inventory)
+    lab.ask(ExtendVolume(VolumeId(1), 800 * GB))
+    assert any("size of Volume2 wasn't read" in str(warning) for warning in lab.warnings)
+
+
+@pytest.mark.parametrize("unread", [("FreeSpace",), ("FreeSpace", "Size")])
+@pytest.mark.parametrize("change", [None, ExtendVolume, CorrectVolumeSize])
+def test_unread_use_stays_unknown_whatever_is_known_of_the_size(
+    tmp_path: Path, unread: tuple[str, ...], change: type[ExtendVolume | CorrectVolumeSize] | None
+) -> None:
+    inventory = barely_read()
+    for name in unread:
+        del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"][name]
+    lab, vm = _lab(tmp_path, inventory)
+    if change is not None:
+        lab.ask(change(VolumeId(1), 3_000 * GB))
+    cluster = lab.world.cluster
+    assert [is_use_known(cluster, volume) for volume in cluster.volumes.values()] == [True, False]
+    assert "not-read" in _codes(lab, _copy_of("move", vm))

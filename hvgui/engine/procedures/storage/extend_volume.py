@@ -29,11 +29,11 @@ def _extend(world: World, request: ExtendVolume | ExtendLun) -> None:
     if not extension.is_old_size_assumed:
         sizes = f"from {format_bytes(extension.old_bytes)} {sizes}"
     volume = extension.volume
-    is_unread = volume is not None and not is_use_known(world.cluster, volume)
+    is_unread = volume is not None and extension.is_old_size_assumed and not is_use_known(world.cluster, volume)
     for record in extension.records():
         world.cluster.put(record)
     if volume is not None and is_unread:
-        # Otherwise the new size would count as entered, and with it the use.
+        # Otherwise the new size would count as entered, although the real one may be larger.
         note_new_assumption(world.cluster, Input.VOLUME_SIZE, world.cluster.volumes[volume.id])
     _extend_pass_through_disks(world, extension)
     world.log_event(

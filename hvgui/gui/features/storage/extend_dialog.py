@@ -203,8 +203,8 @@ class ExtendForm(JobForm):
 
 
 def _largest_bytes(now: LunExtension) -> int:
-    """Return the largest size that keeps the pool's reserve free. 0: there is no pool, or it has no room."""
-    if now.in_pool is None:
+    """Return the largest size that keeps the pool's reserve free. 0: no pool is known to have room."""
+    if not now.is_pool_space_known:
         return 0
     largest_bytes = min(now.largest_bytes(), MAX_ADVISED_BYTES) // GIB * GIB
     if largest_bytes < now.old_bytes + GIB:
@@ -213,7 +213,7 @@ def _largest_bytes(now: LunExtension) -> int:
 
 
 def _has_only_reserve(now: LunExtension) -> bool:
-    return now.in_pool is not None and not now.in_pool.is_thin and not _largest_bytes(now)
+    return now.is_pool_space_known and now.in_pool is not None and not now.in_pool.is_thin and not _largest_bytes(now)
 
 
 def _proposed_bytes(now: LunExtension) -> int:

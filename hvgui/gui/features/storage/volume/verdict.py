@@ -102,7 +102,7 @@ def _visible_trouble(size: PlaceSize | None, reach: StorageReach) -> VolumeVerdi
 def _how_long_it_lasts(cluster: Cluster, volume: Volume, space: SpacePicture) -> VolumeVerdict:
     if space.size is None or not is_size_known(cluster, volume):
         sentence = tr(
-            "The size of {volume} wasn't read, so it isn't known how long its space lasts.", volume=volume.name
+            "The free space of {volume} wasn't read, so it isn't known how long it lasts.", volume=volume.name
         )
         return VolumeVerdict(sentence, Rating.UNKNOWN)
     room_bytes = space.size.room_bytes
