@@ -113,6 +113,14 @@ def has_unread_disks(cluster: Cluster, vm: VirtualMachine) -> bool:
     return origin not in (None, ENTERED) and not size_bytes
 
 
+def is_made_in_lab(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM was created after the import. A clone, or a VM that a later reading has found, wasn't."""
+    origin, _ = _imported_origin_and_value(cluster, Input.DISK_SIZES, vm)
+    if origin is not None or not cluster.sources.origins or vm.guest.identity:
+        return False
+    return not any(vm.id in gap.vms for gap in cluster.gaps.gaps)
+
+
 def is_tried(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> bool:
     """Return whether an input was changed only to try something, so that it says nothing about the real cluster."""
     if origin_of(cluster, what, subject) != ENTERED:

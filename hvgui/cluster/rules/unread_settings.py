@@ -18,9 +18,9 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vm_settings import Scheduling, StopAction
 from hvgui.cluster.records.vms import Failback, Priority, VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.gap_topics import TOPICS
+from hvgui.cluster.rules.gap_topics import TOPICS, About
 from hvgui.cluster.rules.gaps import open_part
-from hvgui.cluster.rules.sources import Subject, inputs_of, origin_of
+from hvgui.cluster.rules.sources import Subject, inputs_of, is_made_in_lab, origin_of
 
 Fact = Topic | OptionalSetting | Input | str
 """A text is the name of a value that hvgui never reads, such as `the boot order`."""
@@ -85,6 +85,9 @@ def _is_missing(cluster: Cluster, setting: OptionalSetting, record: object) -> b
 
 
 def _has_gap(cluster: Cluster, topic: Topic, record: object) -> bool:
+    is_of_vms = topic is Topic.NODE or TOPICS[topic].about is About.VMS
+    if is_of_vms and isinstance(record, VirtualMachine) and is_made_in_lab(cluster, record):
+        return False
     for recorded in cluster.gaps.gaps:
         gap = open_part(cluster, recorded) if recorded.topic is topic else None
         if gap is None:

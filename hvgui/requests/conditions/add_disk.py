@@ -6,6 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Check
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.rules.guests import is_linux
+from hvgui.cluster.rules.sources import is_made_in_lab
 from hvgui.cluster.rules.vm_hardware import are_controllers_known, are_dvd_slots_known, is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk, PassThroughDisk
@@ -90,7 +91,7 @@ def _unread_replication(cluster: Cluster, request: AddDisks) -> str:
 def _unread_checkpoints(cluster: Cluster, request: AddDisks) -> str:
     vm = cluster.vms[request.vm]
     # The names of its disk files would show a checkpoint.
-    has_unread_disks = is_imported(cluster) and not vm.disks
+    has_unread_disks = is_imported(cluster) and not vm.disks and not is_made_in_lab(cluster, vm)
     if has_unread_disks or vm.protection.has_unread_checkpoints:
         return f"The checkpoints of {vm.name} weren't read."
     return ""
