@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.gaps import FactGap, Question
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended, led_by
@@ -78,10 +78,13 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
     outages = tuple(outages_in(trial.world, trial.recorder))
     network_losses = losses.beyond(outages)
     was_up = [node.id for node in trial.before.nodes.values() if node.is_up]
+    lost_nodes = tuple(node for node in was_up if not aftermath.nodes[node].is_up)
     warnings = [problem for failure in failures for problem in failure.check(trial.before)]
     brief = forecast.brief or Brief(forecast.message)
     if rated_failure is None:
-        brief = _with_restarts_first(brief, trial)
+        brief = _with_result_first(brief, trial, is_node_lost=bool(lost_nodes))
+        if isinstance(requests[0], PartitionNetwork) and _doubts(trial):
+            brief = _as_assumed(brief)
         brief = extended(brief, _remarks(trial, outages, warnings))
         brief = _with_network_losses(brief, trial, network_losses)
     brief = _with_full_nodes(brief, forecast.consequences)
@@ -98,7 +101,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         # A VM that was migrating anyway isn't moved by the failure.
         targets={vm: node for vm, node in aftermath.targets.items() if not _was_already_migrating(trial, vm, node)},
         offline=aftermath.offline,
-        lost_nodes=tuple(node for node in was_up if not aftermath.nodes[node].is_up),
+        lost_nodes=lost_nodes,
         overloaded_nodes=tuple(node for node, state in aftermath.nodes.items() if state.is_overloaded),
         has_quorum=aftermath.has_quorum,
     )
@@ -109,11 +112,23 @@ def _was_already_migrating(trial: FailureTrial, vm: VmId, node: NodeId) -> bool:
     return task_id in trial.before.tasks and trial.before.tasks[task_id].target == node
 
 
-def _with_restarts_first(brief: Brief, trial: FailureTrial) -> Brief:
-    """Return the answer with the restarts first, because they matter more than a warning about the nodes afterward."""
-    if not trial.fates or brief.rating is not Rating.WARNING or not brief.outcome:
+def _with_result_first(brief: Brief, trial: FailureTrial, *, is_node_lost: bool) -> Brief:
+    """Return the answer with what becomes of the VMs first, which matters more than a warning about the nodes left."""
+    if not (trial.fates or is_node_lost) or brief.rating is not Rating.WARNING or not brief.outcome:
         return brief
     return Brief(brief.outcome, Rating.WARNING, brief.reasons, brief.details)
+
+
+def _as_assumed(brief: Brief) -> Brief:
+    """Return a result that is no promise. It still leads, and what wasn't read follows as a remark."""
+    if brief.outcome or brief.rating.rank >= Rating.UNKNOWN.rank:
+        return brief
+    sentence = f"If the assumed values are right, {brief.sentence[:1].lower()}{brief.sentence[1:]}"
+    return replace(brief, sentence=sentence, rating=Rating.UNKNOWN)
+
+
+def _doubts(trial: FailureTrial) -> tuple[FactGap, ...]:
+    return doubts(trial.before, Question.FAILOVER, Question.QUORUM, Question.STORAGE)
 
 
 def _with_network_losses(brief: Brief, trial: FailureTrial, losses: Sequence[VmOutage]) -> Brief:
@@ -178,8 +193,7 @@ def _remarks(trial: FailureTrial, outages: Sequence[IncidentAccount], warnings: 
     for problem in warnings:
         if problem.code in _WARNINGS_BEYOND_TRIAL:
             yield Remark(Rating.WARNING, problem.message)
-    gaps = doubts(trial.before, Question.FAILOVER, Question.QUORUM, Question.STORAGE)
-    if gaps:
+    if gaps := _doubts(trial):
         yield Remark(Rating.UNKNOWN, f"This forecast isn't certain, because {gap_clause(trial.before, gaps[0])}.")
 
 

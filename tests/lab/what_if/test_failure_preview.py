@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from engine_world import guest, lab_record
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.settings import FaultKind
 from hvgui.cluster.records.vms import NetworkAdapter
@@ -193,3 +194,20 @@ def test_only_a_real_pool_rebuilds_at_an_assumed_speed(collected: str) -> None:
     text = _preview(world, FailDrive(NODE1, 1)).brief.text
     assert "healthy again after" in text
     assert ("only assumed" in text) is bool(collected)
+
+
+@pytest.mark.parametrize("nodes", [2, 3])
+def test_partition_of_an_empty_node_leads_with_the_result_and_then_warns(nodes):
+    vms = (guest(number, number, 20) for number in range(nodes - 1))
+    world = new_world(lab_record(*vms, nodes=nodes, profile=PROFILES["2022"]))
+    brief = _preview(world, PartitionNetwork(((NodeId(nodes - 1),),))).brief
+    assert brief.sentence.startswith("No VM will be restarted")
+    assert brief.rating is brief.remarks[0].rating is Rating.WARNING
+
+
+def test_partition_leads_with_the_assumed_result_when_a_fact_was_not_read():
+    record = small_record(vms=(small_vm(0),), nodes=4, profile=PROFILES["2022"])
+    gaps = FactGaps((FactGap(Topic.VOTES, GapCause.FAILED),))
+    brief = _preview(new_world(replace(record, gaps=gaps)), PartitionNetwork(((NODE3,),))).brief
+    assert brief.sentence.startswith("If the assumed values are right, no VM will be restarted")
+    assert brief.rating is brief.remarks[0].rating is Rating.UNKNOWN
