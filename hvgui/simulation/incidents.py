@@ -108,7 +108,7 @@ def _lab_incident(source: DatedIncidents, account: IncidentAccount) -> LabIncide
         cause=account.cause.value,
         nodes=account.nodes,
         vms=Records("VM", account.vms, vm_columns, _lab_vm_outage),
-        has_all_vms=account.has_all_vms,
+        has_all_vms=account.lists_every_interruption,
         is_simulated=account.is_simulated,
         evidence=tuple(f"{source.clock.exact(line.time_ns)} {line.sentence}" for line in account.evidence),
     )

@@ -237,7 +237,7 @@ def _incident(history: DatedIncidents, incident: IncidentAccount) -> dict[str, o
         "vms": [_vm(vm) for vm in incident.vms],
         "roles": [_vm(role) for role in incident.roles],
         "stopped_seconds": incident.stopped_seconds,
-        "has_all_vms": incident.has_all_vms,
+        "has_all_vms": incident.lists_every_interruption,
         "lost_quorum": incident.lost_quorum,
         "is_simulated": incident.is_simulated,
         "title": incident_text.incident_title(incident),

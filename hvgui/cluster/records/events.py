@@ -83,6 +83,8 @@ class EventReason(enum.Enum):
     """The end of a task: its VM has failed with it, on the node in the details."""
     VM_INTERRUPTED = "VM interrupted"
     """The end of a migration that wasn't live, or has lost connections. The details have its source and downtime."""
+    VMS_KEPT_NETWORK = "VMs kept network"
+    """`link-cut`, `network-partitioned`: it's known that no VM has lost its network."""
 
 
 class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -105,7 +107,7 @@ class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_observed: bool = False
     """Whether hvgui has only seen it in the readings of a real cluster. What Windows has logged isn't known then."""
     vms: tuple[VmId, ...] = ()
-    """The VMs that were saved to make room, or the one that was renamed or deleted."""
+    """The VMs that were saved to make room or have lost their network, or the one that was renamed or deleted."""
     nodes: tuple[NodeId, ...] = ()
     """The server that was removed, or the node that `reason` refers to."""
     former_name: str = ""

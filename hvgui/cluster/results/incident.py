@@ -280,6 +280,8 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """The roles of a lost node that aren't VMs."""
     has_all_vms: bool = True
     """False: the evidence doesn't tell whether further VMs were interrupted."""
+    without_network: tuple[str, ...] | None = ()
+    """The names of the VMs that aren't in `vms` because they kept running, but lost their network. None: unknown."""
     lost_quorum: bool = False
     stopped_seconds: float | None = None
     """For how long no node was in the cluster, if that is known."""
@@ -313,6 +315,11 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         if not self.is_end_known:
             return None
         return self.ended_ns
+
+    @property
+    def lists_every_interruption(self) -> bool:
+        """Return whether it's known that clients could reach all VMs except those in `vms`."""
+        return self.has_all_vms and self.without_network == ()
 
     @property
     def has_vm_stops(self) -> bool:

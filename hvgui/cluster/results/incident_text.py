@@ -506,6 +506,8 @@ def effect_text(incident: IncidentAccount) -> str:
         sentences.append(_back_sentence(incident, back))
     if unknown := _with_recovery(incident, VmRecovery.UNKNOWN):
         sentences.append(f"It isn't known what became of {_name_or_count(unknown)}.")
+    if lost_network := _lost_network_text(incident):
+        sentences.append(f"{lost_network}.")
     if not incident.has_all_vms:
         sentences.append("More VMs may have been interrupted.")
     return _joined(*sentences)
@@ -606,13 +608,20 @@ def _effect_without_vms(incident: IncidentAccount) -> str:
         return _end_of_role_failure(incident)
     if incident.ending is WorkEnding.INTERRUPTED:
         return "The node left the cluster meanwhile"
-    if not incident.has_all_vms:
-        return "It isn't known whether VMs were interrupted"
+    if not incident.lists_every_interruption:
+        return _lost_network_text(incident) or "It isn't known whether VMs were interrupted"
     if incident.ended_ns is None:
         return "No VM has been interrupted so far"
     if incident.kind is IncidentKind.MAINTENANCE:
         return "No VM was interrupted by it"  # A failure in the same night has its own account.
     return "No VM was interrupted"
+
+
+def _lost_network_text(incident: IncidentAccount) -> str:
+    names = incident.without_network
+    if not names:
+        return ""
+    return f"{list_names(names)} lost {plural(len(names), 'its', 'their')} network"
 
 
 def _back_sentence(incident: IncidentAccount, back: Sequence[VmOutage]) -> str:

@@ -227,6 +227,13 @@ class NetworkOutages:
         return next((adapter.network for adapter in vm.adapters if (node, adapter.network) in self._lost), None)
 
 
+def vms_without_network(cluster: Cluster) -> list[VmId]:
+    """Return the running VMs that lack one of their networks, so that clients can't reach them."""
+    outages = NetworkOutages(cluster)
+    vms = (cluster.vms[vm] for node in outages.nodes for vm in sorted(cluster.vms_on(node)))
+    return [vm.id for vm in vms if vm.is_running and outages.network(vm, vm.owner)]
+
+
 def _side_of_clients(cluster: Cluster, network: Network) -> int:
     """Return the group of a partition that the clients are assumed to be in: the one with the most nodes.
 

@@ -13,16 +13,22 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, EventDetails, EventReason
+from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.records.storage import VirtualDisk, Volume
 from hvgui.cluster.records.storage_pool import Drive, Health
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
+from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.switches import vms_without_network
 from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.requests.core.request import Request
+
+_VM_NETWORK_TOPICS = (Topic.NODE, Topic.VMS, Topic.VM_STATES, Topic.VM_ADAPTERS, Topic.SWITCHES, Topic.NETWORKS)
+"""With a gap on one of these, more VMs may use a network than the lab knows of."""
 
 
 def about_volumes(*volumes: Volume, sans: tuple[SanId, ...] = ()) -> EventDetails:
@@ -59,6 +65,16 @@ def about_san(san: SanId) -> EventDetails:
 def about_networks(*networks: NetworkId | None) -> EventDetails:
     """Return the details of an event about networks, or about a node's links to them."""
     return EventDetails(networks=tuple(network for network in networks if network is not None))
+
+
+def about_network_failure(cluster: Cluster, details: EventDetails, lost_before: Sequence[VmId]) -> EventDetails:
+    """Return the details of a failed link or a partition, with the VMs that it has left without their network."""
+    earlier = set(lost_before)
+    if vms := tuple(vm for vm in vms_without_network(cluster) if vm not in earlier):
+        return replace(details, vms=vms)
+    if any(gap.topic in _VM_NETWORK_TOPICS for gap in doubts(cluster, Question.FAILOVER)):
+        return details
+    return replace(details, reason=EventReason.VMS_KEPT_NETWORK)
 
 
 def about_switches(network: NetworkId | None, *names: str) -> EventDetails:

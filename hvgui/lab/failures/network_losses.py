@@ -1,17 +1,16 @@
-"""Notes which VMs a failure leaves without their network. They keep running, so no incident lists them."""
+"""Times the VMs that a failure leaves without their network. They keep running, so an incident only names them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Task
-from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.incident import IncidentAccount, SpanState, StateSpan, VmOutage, VmRecovery
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.switches import NetworkOutages, vms_without_network
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
 
@@ -25,7 +24,7 @@ class NetworkLosses:
     """The time for which clients can't reach each VM. One that had no network before the failure isn't counted."""
 
     def __init__(self, before: Cluster) -> None:
-        self._lost_before = {vm.id for vm in _without_network(before, NetworkOutages(before))}
+        self._lost_before = set(vms_without_network(before))
         self._losses: dict[VmId, VmOutage] = {}
 
     def note(self, cluster: Cluster, now_ns: int, events: Sequence[Event], ended_tasks: Iterable[Task]) -> None:
@@ -41,7 +40,8 @@ class NetworkLosses:
             elif is_lasting(loss) and not outages.network(vm, vm.owner):
                 ended_ns = min(moved_ns.get(vm_id, now_ns), repaired_ns)
                 self._losses[vm_id] = _ended(loss, ended_ns, cluster.nodes[vm.owner].name)
-        for vm in _without_network(cluster, outages):
+        for vm_id in vms_without_network(cluster):
+            vm = cluster.vms[vm_id]
             earlier = self._losses.get(vm.id)
             if vm.id in self._lost_before or (earlier is not None and is_lasting(earlier)):
                 continue
@@ -70,14 +70,6 @@ class NetworkLosses:
 def is_lasting(loss: VmOutage) -> bool:
     """Return whether the VM still has no network."""
     return loss.recovery is VmRecovery.WAITING
-
-
-def _without_network(cluster: Cluster, outages: NetworkOutages) -> Iterator[VirtualMachine]:
-    for node in outages.nodes:
-        for vm_id in sorted(cluster.vms_on(node)):
-            vm = cluster.vms[vm_id]
-            if vm.is_running and outages.network(vm, node):
-                yield vm
 
 
 def _ended(loss: VmOutage, ended_ns: int, node_name: str) -> VmOutage:

@@ -7,13 +7,14 @@ from collections.abc import Iterable, Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails
+from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, EventReason
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.incident import (
     BlindSpot,
     BlindSpotKind,
     EvidenceSource,
     IncidentAccount,
+    IncidentCause,
     IncidentEvidence,
     IncidentKind,
     IncidentPart,
@@ -112,10 +113,23 @@ class _EventAccountBuilder:
             ended_ns=ended_ns,
             parts=tuple(self._failed_part(course, ended_ns) for course in outage.parts),
             has_all_vms=outage.has_all_vms and has_all_diskless,
+            without_network=self._without_network(outage),
             lost_quorum=outage.lost_quorum,
             began_earlier=began_earlier,
             is_continuation=begins_the_lab and self._cluster.gaps.is_recorded,
         )
+
+    def _without_network(self, outage: Outage) -> tuple[str, ...] | None:
+        names: dict[VmId, str] = {}
+        is_known = True
+        for event in (part.first for part in outage.parts if part.cause is IncidentCause.NETWORK):
+            details = event.details or NO_DETAILS
+            if not details.vms and details.reason is not EventReason.VMS_KEPT_NETWORK:
+                is_known = False
+            names.update((vm, self._names.vm(self._cluster, vm, event)) for vm in details.vms if vm not in outage.vms)
+        if names or is_known:
+            return tuple(sorted(names.values()))
+        return None
 
     def _work(self, work: DrainIncident | Maintenance, account: IncidentAccount) -> IncidentAccount:
         if isinstance(work, Maintenance):

@@ -57,6 +57,8 @@ def what_would_have_helped(source: ReplaySource, on_progress: Progress, question
     real = downtimes_of([account])
     if real.unknown or not account.has_all_vms:
         return _NOT_COMPARABLE
+    if not real.interrupted and not account.lists_every_interruption:
+        return _NOT_COMPARABLE  # A lost network isn't timed.
     if not real.interrupted and account.ended_ns is not None:
         return _NO_INTERRUPTION
     runs = _play_scripts(real, scripts, partial(on_progress, _REPLAY_SHARE / 2))

@@ -10,22 +10,27 @@ from msgspec.structs import replace
 
 from engine_world import guest, lab_record
 from hvgui import Lab
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.vm_settings import StopAction
-from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.records.vms import NetworkAdapter, Priority
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.evidence_text import quiet_rating
 from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, SpanState, VmRecovery, WorkEnding
-from hvgui.cluster.results.incident_text import incident_sentence, incident_title, tally_text
+from hvgui.cluster.results.incident_text import effect_line, effect_text, incident_sentence, incident_title, tally_text
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS, format_clock
 from hvgui.lab.file import reading
 from hvgui.lab.importing.ongoing_failure import with_running_timers
 from hvgui.lab.incidents.as_of import as_of
 from hvgui.lab.incidents.from_events import account_of_log
 from hvgui.lab.incidents.incident_log import IncidentLog
-from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.repairs import repair_of
+from hvgui.requests.network.cluster_networks import CutLink, HealNetwork, PartitionNetwork
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.settings import RenameVm
+from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 
 
 @pytest.fixture
@@ -82,7 +87,7 @@ def test_vm_on_a_cut_off_node_is_only_down_once_it_stops() -> None:
     healed = lab.fork()
     healed.ask(HealNetwork())
     healed.run(minutes=5)
-    assert incident_sentence(_only_outage(healed), format_clock).endswith("No VM was interrupted.")
+    assert incident_sentence(_only_outage(healed), format_clock).endswith("VM00 lost its network.")
     down = _seconds_down(lab, 300)
     assert [vm.down_seconds for vm in _only_outage(lab).vms] == pytest.approx([down.total()], abs=1)
 
@@ -223,3 +228,38 @@ def test_shutdown_of_a_node_names_the_vm_that_is_not_clustered(action: StopActio
     assert shutdown.vms[0].name == local.name
     assert shutdown.vms[0].down_seconds > 600
     assert shutdown.ending is WorkEnding.COMPLETED
+
+
+def _after_network_failure(failure: Request, *gaps: FactGap) -> Lab:
+    adapter = NetworkAdapter("Network Adapter", "", CLIENTS, protected=False)
+    vms = tuple(replace(small_vm(number, owner=number), adapters=(adapter,)) for number in range(3))
+    lab = Lab(replace(small_record(vms=vms, nodes=3, profile=PROFILES["2022"]), gaps=FactGaps(gaps)))
+    repair = repair_of(failure)
+    assert repair is not None
+    lab.ask(failure)
+    lab.run(seconds=20)
+    lab.ask(repair)
+    return lab
+
+
+@pytest.mark.parametrize(
+    ("failure", "effect"),
+    [
+        (CutLink(NodeId(1), CLIENTS), "VM01 lost its network"),
+        (PartitionNetwork(((NodeId(2),),), CLIENTS), "VM02 lost its network"),
+        (CutLink(NodeId(1), MIGRATION), "No VM was interrupted"),
+    ],
+)
+def test_network_failure_names_the_vms_that_lost_their_network(failure: Request, effect: str) -> None:
+    lab = _after_network_failure(failure)
+    outage = _only_outage(lab)
+    assert effect_line(outage) == effect
+    assert effect_text(outage) == f"{effect}."
+    (incident,) = lab.incidents()
+    assert incident.has_all_vms is (effect == "No VM was interrupted")
+
+
+@pytest.mark.parametrize("topic", [Topic.VM_ADAPTERS, Topic.SWITCHES, Topic.VMS])
+def test_network_failure_gets_no_all_clear_when_the_use_of_networks_was_not_read(topic: Topic) -> None:
+    lab = _after_network_failure(CutLink(NodeId(1), MIGRATION), FactGap(topic, GapCause.FAILED))
+    assert effect_line(_only_outage(lab)) == "It isn't known whether VMs were interrupted"

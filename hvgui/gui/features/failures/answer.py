@@ -117,7 +117,7 @@ def _sentences_on_losses(job: FailureJob) -> Iterator[str]:
     if job.account is None:
         return
     if job.account.vms or not job.account.has_all_vms:
-        yield incident_sentence(job.account, clock_seconds)
+        yield incident_sentence(replace(job.account, without_network=()), clock_seconds)
     else:
         yield failure_text(job.account, clock_seconds)
 
@@ -131,6 +131,6 @@ def _rating_of(account: IncidentAccount | None) -> Rating:
         return Rating.GOOD
     if any(vm.recovery not in _BACK for vm in account.vms) or (account.lost_quorum and not account.vms):
         return Rating.BAD
-    if account.vms or not account.has_all_vms:
+    if account.vms or not account.lists_every_interruption:
         return Rating.WARNING
     return Rating.GOOD
