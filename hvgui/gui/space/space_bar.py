@@ -79,7 +79,7 @@ class SpaceBar(PaintedChart):
         if picture.size is None and self._ledger.place.is_local:
             return tr("The free space of a local disk isn't known")
         if picture.size is None:
-            return tr("The size and the free space weren't read")
+            return tr("The free space wasn't read")
         sentences = []
         if picture.excess_bytes:
             excess = format_bytes(picture.excess_bytes)

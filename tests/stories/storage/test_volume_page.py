@@ -199,7 +199,7 @@ def test_volume_whose_size_wasnt_read_has_no_free_space_anywhere(user_of, tmp_pa
     tab = looks_at_volume(user, VOLUME1)
     user.until(lambda: "Checking" not in _status(user).words)
     assert _status(user).tone != "good"
-    assert tab.space_bar.caption == "The size and the free space weren't read"
+    assert tab.space_bar.caption == "The free space wasn't read"
     assert "Free" not in tab.space_bar.accessibleDescription()
     assert _graphs(tab) == []
     select_object(user.app, Ref(Kind.VOLUMES))
