@@ -46,12 +46,9 @@ class RequestDialog(JobDialog[RequestJob]):
         for bar in right_side.findChildren(SpaceBar):
             bar.menu_wanted.connect(form.context.window.open_menu_of)
 
-    def fill_in(self) -> Iterator[None]:
-        steps = super().fill_in()
-        yield next(steps)
+    def check_form(self) -> Iterator[None]:
         self.form.recheck()
         yield
-        yield from steps
 
     def read_draft(self) -> Draft:
         return self.form.draft

@@ -66,7 +66,6 @@ class GraphDialog(SecondaryWindow):
         self._redraw_timer = DeferredCall("redraw graph dialog", self, self._redraw_if_seen, _REDRAW_MS)
         self.form_area = scrolled(None, self)
         """Scrolls only when opened sections need more room."""
-        page.setParent(self.form_area.viewport())
         self._right_side = QFrame(self)
         self._right_side.setProperty("role", "aside")
         self.answer = answer or AnswerView(self._right_side, "verdict", picture)
@@ -155,11 +154,19 @@ class GraphDialog(SecondaryWindow):
         """Do what has to wait until the subclass is complete. It's called once, before the first `redraw`."""
         self.form_area.setWidget(self.page)
 
+    def check_form(self) -> Iterator[None]:
+        """Make the form's first check in steps, if that takes long. It's called between `prepare` and `redraw`."""
+        yield from ()
+
     def fill_in(self) -> Iterator[None]:
         """Style, fill and measure the contents in steps, so that the turn that shows the dialog has only that to do."""
         if self.form_area.widget() is None:
+            # Qt styles every field again when the page gets its parent.
+            self.page.setParent(self.form_area.viewport())
+            yield
             self.prepare()
         yield
+        yield from self.check_form()
         self.redraw()
         self._is_filled_in = Pacing.is_on
         yield

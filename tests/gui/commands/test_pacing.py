@@ -386,6 +386,16 @@ def test_tick_examines_only_the_oldest_of_thousands_of_futures(office_bridge: Br
 
 
 @pytest.mark.thorough
+def test_form_is_styled_in_another_step_than_the_one_that_creates_its_dialog(paced: MainWindow) -> None:
+    paced.registry.give(BY_ID["file.import-vm"])
+    while (dialog := paced.findChild(QDialog, "import dialog")) is None:
+        _step(paced)
+    assert not dialog.isAncestorOf(dialog.page)
+    _step(paced)
+    assert dialog.isAncestorOf(dialog.page)
+    finish_assemblies()
+
+
 def test_form_does_not_style_its_fields_before_it_is_laid_out(paced: MainWindow) -> None:
     page = FormPage("", "test", (text("name", "&Name", ""),))
     assert not page["name"].control.testAttribute(Qt.WidgetAttribute.WA_WState_Polished)

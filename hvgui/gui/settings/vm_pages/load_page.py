@@ -183,8 +183,10 @@ class LoadPage(VmPage):
 
     def build(self) -> Iterator[None]:
         vm = self.first
-        self.curves = {quantity.id: CurveFields(quantity, self.cluster, vm) for quantity in QUANTITIES}
-        yield
+        self.curves = {}
+        for quantity in QUANTITIES:
+            self.curves[quantity.id] = CurveFields(quantity, self.cluster, vm)
+            yield
         tip = tr("How fast the guest changes its memory at its average load. Live migration copies those pages again.")
         self.writes = decimal(
             "memory writes", tr("Memory writes"), memory_writes(vm), (0.0, 100_000.0), factor=1e6, unit="MB/s", tip=tip

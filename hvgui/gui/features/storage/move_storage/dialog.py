@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from hvgui.cluster.rules.file_users import indexing_files
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
@@ -11,7 +12,6 @@ from hvgui.gui.features.storage.move_storage.form import MoveStorageForm
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
-from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import vm_ref
 
@@ -39,16 +39,17 @@ def move_vms_off(volume: VolumeId, context: CommandContext) -> Steps:
 
 def dialog_of_job(job: MoveStorageJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase."""
-    form: JobForm
+    form: MoveOffForm | MoveStorageForm
     if job.source is not None and job.source.volume is not None:
         proposal = propose(context.cluster, context.cluster.volumes[job.source.volume])
         yield None
         form = MoveOffForm(context, proposal)
-        yield form
-        yield from form.build()
     else:
         form = MoveStorageForm(context, tuple(vm for vm in job.vms if vm in context.cluster.vms))
     yield form
+    yield from form.build()
+    yield from indexing_files(context.cluster)
+    yield None
     picture = MovePicture(job)
     yield picture
     return RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)

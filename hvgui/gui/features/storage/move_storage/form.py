@@ -29,9 +29,12 @@ class MoveStorageForm(JobForm):
     """The form of Move storage. If a volume is among the selected objects, it's proposed as the target."""
 
     def __init__(self, context: CommandContext, vms: tuple[VmId, ...]) -> None:
+        """Call `build` next."""
         cluster = context.cluster
-        self._vms = vms
         first = cluster.vms[vms[0]]
+        title = counted(len(vms), "Move storage of {vm}", "Move storage of {count} VMs", vm=vm_label(cluster, first))
+        super().__init__(context, title, "move storage")
+        self._vms = vms
         self._can_change_node = len(vms) == 1 and not first.highly_available
         nodes: dict[NodeId | None, str] = {None: tr("Keep on {node}", node=cluster.nodes[first.owner].name)}
         nodes |= {node.id: node.name for node in cluster.nodes.values() if node.id != first.owner}
@@ -42,11 +45,15 @@ class MoveStorageForm(JobForm):
         for dropped_on in context.chosen(frozenset({Kind.VOLUME})):
             self._chooser.choose(StoragePlace(VolumeId(dropped_on.number)))
         self._stored_bytes: dict[VmId, int] = {}
-        self._offer_places(cluster, [cluster.vms[vm] for vm in vms])  # An empty list would be an input error.
-        title = counted(len(vms), "Move storage of {vm}", "Move storage of {count} VMs", vm=vm_label(cluster, first))
+        records = [cluster.vms[vm] for vm in vms]
+        self._offer_places(cluster, records)  # An empty list would be an input error.
+        self._about = Explanation(_about(records), role="strong")
+
+    def build(self) -> Iterator[None]:
+        """Lay out the fields in steps."""
         place = volume_field("storage place", tr("Move &to, best first"), self._chooser)
-        about = Explanation(_about([cluster.vms[vm] for vm in vms]), role="strong")
-        super().__init__(context, title, "move storage", (about, place, self._new_node))
+        yield
+        self.add_fields((self._about, place, self._new_node))
 
     def rate_choices(self) -> Iterator[None]:
         self._stored_bytes = {}

@@ -137,6 +137,7 @@ class NewVmForm(JobForm):
         self.volumes = VolumeChooser(max_rows=3)
         self.volumes.offer(_storage_options(cluster, 0, self._target))
         self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._no_disk)
+        yield
         self.is_fixed = check_box(
             "new vm fixed", tr("&Fixed size (allocates all space first)"), False, disabled_reason=self._no_disk
         )
