@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
 from failure_dialog import forecast_text, open_failure, simulate_failure
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import NetworkAdapter
 from hvgui.cluster.releases.profiles import PROFILES
@@ -241,6 +243,8 @@ def test_drive_failure_shows_the_pool_and_follows_its_repair(qtbot, furnished):
     measured_times, measured = _repair_curve(qtbot, dialog).measured
     assert (measured.max(), measured[-1]) == (pytest.approx(values[0], rel=0.05), 0)
     assert measured_times[-1] == pytest.approx(times[-1], rel=0.2)
+    retired_seconds = dialog.job.start_seconds + RETIRED_AFTER_SECONDS
+    assert np.interp(retired_seconds - 1, measured_times, measured) == pytest.approx(measured.max())
 
 
 @pytest.mark.thorough

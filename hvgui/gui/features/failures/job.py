@@ -21,7 +21,7 @@ from hvgui.cluster.results.incident import IncidentAccount, StateSpan, VmOutage
 from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.rules.pool_health import RepairProgress, present_outage, repair_progress, unprotected_bytes
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.exchange.reports.incident_chart import is_growing
 from hvgui.gui.features.failures.draft import FailureDraft
 from hvgui.gui.features.failures.faults import RANDOM
@@ -82,6 +82,7 @@ class FailureJob(Job[FailureDraft]):
         self._outage_keys: set[str] = set()
         self._vms_of_account: set[VmId | None] = set()
         self._account_revision = -1
+        self._waits_until_ns = 0
         self._trial_end_ns = 0
         self._recovery_end_ns: int | None = None
         """None: the forecast of the rest is still to come."""
@@ -331,8 +332,16 @@ class FailureJob(Job[FailureDraft]):
 
     def follow(self, frame: Frame) -> None:
         del frame
-        if self.draft.drives:
-            self.bytes_left.add(self.now_seconds, self.unprotected_bytes)
+        if not self.draft.drives:
+            return
+        if self.bytes_left.has_readings and 0 < self._waits_until_ns < self.bridge.time_ns:
+            # Skipping ahead passes the end of the wait, up to which nothing was rebuilt.
+            self.bytes_left.add(in_seconds(self._waits_until_ns), self.bytes_left.last_value)
+        self.bytes_left.add(self.now_seconds, self.unprotected_bytes)
+        self._waits_until_ns = self.retirement_ns or 0
+        if self.draft.back_after_seconds is not None:
+            back_ns = (self.began_ns or 0) + nanoseconds(self.draft.back_after_seconds)
+            self._waits_until_ns = min(self._waits_until_ns, back_ns)
 
     # Restoring
 
