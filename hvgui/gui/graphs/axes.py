@@ -20,6 +20,10 @@ _ROUND_STEPS = (1.0, 2.0, 5.0, 10.0)
 _ROUND_BINARY_STEPS = (1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0)
 _MAX_TICKS = 4
 _ROOM_ABOVE = 1.12
+_ROOM_AHEAD = 1.1
+_MIN_JOB_SECONDS = 4.0
+_AXIS_STEP = 1.15
+"""A job's time axis grows and shrinks in steps of this size, so that it doesn't jitter with each new forecast."""
 
 _TIME_STEPS = (
     0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30,
@@ -255,3 +259,10 @@ class Ruler(FontSizedWidget):
         if -1 <= middle <= self.width() + 1:
             left = min(max(middle - width / 2, 0.0), self.width() - width)
             painter.drawText(QRectF(left, 2.0, width + 1, self.height() - 2), label)
+
+
+def steady_span(start_seconds: float, seconds: float, past_share: float = 0.1) -> tuple[float, float]:
+    """Return the ends of the time axis for a job that begins at a moment and takes so long."""
+    steps = math.ceil(math.log(max(seconds, _MIN_JOB_SECONDS) * _ROOM_AHEAD, _AXIS_STEP))
+    ahead_seconds = _AXIS_STEP**steps
+    return start_seconds - past_share * ahead_seconds, start_seconds + ahead_seconds

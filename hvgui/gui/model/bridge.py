@@ -26,7 +26,7 @@ from hvgui.gui.model.shown_account import ShownAccount
 from hvgui.gui.model.task_log import TaskLog
 from hvgui.gui.style.translate import tr
 from hvgui.lab.incidents.incident_log import IncidentLog
-from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Opening, Pace, Receipt, Timeline
+from hvgui.lab.messages.frames import SAMPLES_A_FRAME, CommandMark, Frame, Opening, Pace, Receipt, Timeline
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 
@@ -176,6 +176,11 @@ class Bridge(QObject):
         if self.timeline is not None and self.is_in_past:
             return self.timeline.present_ns
         return self.time_ns
+
+    def commands_in_effect(self) -> list[CommandMark]:
+        """Return the commands that led to the present, and weren't undone."""
+        marks = () if self.timeline is None else self.timeline.commands
+        return [mark for mark in marks if mark.on_line and not mark.undone]
 
     @property
     def is_cut_off(self) -> bool:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any
@@ -11,7 +10,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
-from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.axes import Quantity, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.moves.move import VmMove
@@ -30,11 +29,6 @@ _MIN_PLOT_HEIGHT = 90
 _PICTURE_STRETCH = 3
 _CHART_STRETCH = 2
 _USUAL_SECONDS = 60.0
-_MIN_SECONDS = 4.0
-_AXIS_STEP = 1.15
-"""The time axis grows and shrinks in steps of this size, so that it doesn't jitter with each new forecast."""
-_ROOM_AHEAD = 1.05
-_PAST_SHARE = 0.1
 
 
 class MovesView(QWidget):
@@ -100,10 +94,3 @@ class MovesView(QWidget):
         if job.drawn_range is not None:
             seconds = max(seconds, job.drawn_range.high_seconds)
         return seconds
-
-
-def steady_span(start_seconds: float, seconds: float) -> tuple[float, float]:
-    """Return the ends of the time axis for a job that begins at a moment and takes so long."""
-    steps = math.ceil(math.log(max(seconds, _MIN_SECONDS) * _ROOM_AHEAD, _AXIS_STEP))
-    ahead_seconds = _AXIS_STEP**steps
-    return start_seconds - _PAST_SHARE * ahead_seconds, start_seconds + ahead_seconds

@@ -73,18 +73,18 @@ class LabFixes(QObject):
     @property
     def in_effect(self) -> list[MadeFix]:
         """The fixes that weren't undone, the newest first."""
-        marks = set(self._marks()) if self._fixes else set()
+        marks = set(self._bridge.commands_in_effect()) if self._fixes else set()
         return [fix for fix in reversed(self._fixes) if fix.first is None or fix.first in marks]
 
     @property
     def runbook_steps(self) -> int:
         """How many of the lab's commands a runbook would contain."""
-        return sum(mark.do not in NO_STEPS for mark in self._marks())
+        return sum(mark.do not in NO_STEPS for mark in self._bridge.commands_in_effect())
 
     def can_undo(self, fix: MadeFix) -> bool:
         """Return whether Undo would take back this fix, and not a later command."""
         first = fix.first
-        later = 0 if first is None else sum(mark.number >= first.number for mark in self._marks())
+        later = 0 if first is None else sum(mark.number >= first.number for mark in self._bridge.commands_in_effect())
         return 0 < later <= len(fix.finding.fix.requests)
 
     def is_running(self, fix: MadeFix) -> bool:
@@ -95,7 +95,7 @@ class LabFixes(QObject):
 
     def trial(self, finding: HealthFinding) -> Future[FixTrial] | None:
         """Return the trial of a fix, which is begun if it's needed. None: it has to wait for another one."""
-        about = (finding.fix, finding.consequence, self._marks()[-1:])
+        about = (finding.fix, finding.consequence, self._bridge.commands_in_effect()[-1:])
         known_about, known = self._trials.get(finding.key, (None, None))
         if known is not None and known_about == about and not known.cancelled():
             return known
@@ -107,7 +107,7 @@ class LabFixes(QObject):
         """Make all requests of a fix or none of them, as one step of undo."""
         trial = self.trial(finding) or self._begin_trial(finding, None)
         answer = self._bridge.session.rehearse(None, finding.fix.requests)
-        last_command = max((mark.number for mark in self._marks()), default=-1)
+        last_command = max((mark.number for mark in self._bridge.commands_in_effect()), default=-1)
         self._fixes.append(MadeFix(finding, last_command, answer, trial))
         self._bridge.follow(answer, self._on_fix_answered)
         self.changed.emit()
@@ -122,12 +122,6 @@ class LabFixes(QObject):
         for _, trial in self._trials.values():
             if not any(fix.trial is trial for fix in self._fixes):
                 trial.cancel()
-
-    def _marks(self) -> list[CommandMark]:
-        timeline = self._bridge.timeline
-        if timeline is None:
-            return []
-        return [mark for mark in timeline.commands if mark.on_line and not mark.undone]
 
     def _begin_trial(self, finding: HealthFinding, about: object) -> Future[FixTrial]:
         trial = self._bridge.session.try_fix(finding)
@@ -153,7 +147,9 @@ class LabFixes(QObject):
             if fix.first is None:
                 tag = type(fix.finding.fix.requests[0]).__struct_config__.tag
                 taken = [other.first for other in self.in_effect]
-                marks = (mark for mark in self._marks() if mark.number > fix.after and mark not in taken)
+                marks = (
+                    mark for mark in self._bridge.commands_in_effect() if mark.number > fix.after and mark not in taken
+                )
                 fix.first = next((mark for mark in marks if mark.do == tag), None)
         self.running = [fix for fix in self.in_effect if self.is_running(fix)]
         self.changed.emit()

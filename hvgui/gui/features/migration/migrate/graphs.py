@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
@@ -23,7 +22,7 @@ from hvgui.gui.features.migration.migrate.course import CourseBuilder, Migration
 from hvgui.gui.features.migration.migrate.figures import whole_seconds
 from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
 from hvgui.gui.features.migration.migrate.route import route_of
-from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.axes import Quantity, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
@@ -43,10 +42,6 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 _USUAL_SECONDS = 30.0
-_MIN_SECONDS = 4.0
-_AXIS_STEP = 1.15
-"""The time axis grows and shrinks in steps of this size, so that it doesn't jitter with each new forecast."""
-_ROOM_AHEAD = 1.1
 _PAST_SHARE = 0.4
 _PAST_SHARE_IF_MEASURED = 0.15
 _PAST_SHARE_IF_REOPENED = 0.02
@@ -290,9 +285,8 @@ def _with_rough_blackout(bar: PassBar, time_range: TimeRange | None) -> PassBar:
 
 
 def _steady_span(start_seconds: float, seconds: float, past_share: float) -> TimeSpan:
-    steps = math.ceil(math.log(max(seconds, _MIN_SECONDS) * _ROOM_AHEAD, _AXIS_STEP))
-    ahead_seconds = _AXIS_STEP**steps
-    return TimeSpan(start_seconds - past_share * ahead_seconds, start_seconds, start_seconds + ahead_seconds)
+    since_seconds, until_seconds = steady_span(start_seconds, seconds, past_share)
+    return TimeSpan(since_seconds, start_seconds, until_seconds)
 
 
 def _beside_forecast(measured: Line, forecast: Line) -> list[Curve]:

@@ -13,7 +13,7 @@ from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.nodes.drain.answer import drain_answer
 from hvgui.gui.features.nodes.drain.form import DrainForm, names_of_nodes, title_of
 from hvgui.gui.features.nodes.drain.job import DrainDraft, DrainJob, FailbackJob, Goal
-from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.axes import Quantity, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.phase import JobPhase
@@ -21,7 +21,7 @@ from hvgui.gui.model.objects import node_ref
 from hvgui.gui.moves.dialog import MovesDialog
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.remaining import remaining_count
-from hvgui.gui.moves.view import MovesView, steady_span
+from hvgui.gui.moves.view import MovesView
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.measured_work import MeasuredDrain
 

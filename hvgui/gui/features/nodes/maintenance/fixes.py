@@ -22,7 +22,7 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.fix_question import fix_question
 from hvgui.lab.health.plan_fixes import fixes_and_ways, may_have_fixes
-from hvgui.lab.messages.frames import CommandMark, Receipt
+from hvgui.lab.messages.frames import Receipt
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
 
@@ -89,7 +89,7 @@ class FixesInPlan(QObject):
     @property
     def undoable(self) -> str:
         """The label of the fix that Undo would take back. Empty: the last command was something else."""
-        last = max((mark.number for mark in self._commands_in_effect()), default=-1)
+        last = max((mark.number for mark in self._bridge.commands_in_effect()), default=-1)
         return self._fix_labels.get(last, "")
 
     def undo(self) -> None:
@@ -100,7 +100,7 @@ class FixesInPlan(QObject):
     @property
     def reminder(self) -> str:
         """What to do in the real cluster before the night, since the plan's runbook only has the night."""
-        commands = self._commands_in_effect()
+        commands = self._bridge.commands_in_effect()
         if self._bridge.cluster.collected:
             # Fixes from Health and all other changes count too. What belongs to a rehearsed night doesn't.
             nights = {mark.time_ns for mark in commands if mark.do in _NIGHTS}
@@ -112,12 +112,6 @@ class FixesInPlan(QObject):
         if labels:
             return tr("Before the night, run the lab's own runbook for: {fixes}.", fixes=", ".join(labels))
         return ""
-
-    def _commands_in_effect(self) -> list[CommandMark]:
-        timeline = self._bridge.timeline
-        if timeline is None:
-            return []
-        return [mark for mark in timeline.commands if mark.on_line and not mark.undone]
 
     def _on_health(self, report: HealthReport) -> None:
         self.health = report.findings

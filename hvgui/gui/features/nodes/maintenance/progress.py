@@ -12,13 +12,12 @@ from hvgui.gui.cards.job_picture import JobPicture, Outlook
 from hvgui.gui.features.nodes.maintenance.chart import MaintenanceChart
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
 from hvgui.gui.features.nodes.maintenance.turns import turns_of
-from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.axes import Quantity, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.plot import EMPTY_LINE
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.moves.remaining import Drop, falling_line, remaining_count
-from hvgui.gui.moves.view import steady_span
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import spring, vbox
 from hvgui.gui.widgets.graph_dialog import PictureArea
