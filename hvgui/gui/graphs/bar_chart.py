@@ -1,14 +1,18 @@
-"""The horizontal bar chart, and the capacity bar of a node or volume that is built on it."""
+"""The horizontal bar chart, and the bar of a node's memory that is built on it."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from PySide6.QtCore import QRectF, QSize
-from PySide6.QtGui import QAccessible, QPainter, QRegion
+from PySide6.QtCore import QRectF, QSize, Qt
+from PySide6.QtGui import QAccessible, QBrush, QColor, QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.painted_chart import PaintedChart, write
@@ -49,6 +53,8 @@ class ChartBar:
     limit: float | None = None
     description: str = ""
     """Replaces the label and text in tooltips and for screen readers."""
+    is_minimum: bool = False
+    """Whether more than the value may be taken. The rest of the track is then hatched."""
 
 
 @dataclass(frozen=True)
@@ -152,6 +158,8 @@ class BarChart(PaintedChart):
         filled = up_to(bar.value)
         if self._style.has_track:
             painter.fillRect(track, scheme.base if is_contrast else scheme.border)
+            if bar.is_minimum:
+                painter.fillRect(track, QBrush(QColor(scheme.muted), Qt.BrushStyle.BDiagPattern))
             painter.fillRect(filled, color)
         else:
             filled.setWidth(max(_MIN_LENGTH, filled.width()))
@@ -168,7 +176,7 @@ class BarChart(PaintedChart):
 
 
 class CapacityBar(QWidget):
-    """Shows the memory of a node or the space on a volume."""
+    """Shows the memory of a node, and the part that one VM takes."""
 
     def __init__(self, name: str) -> None:
         super().__init__()
@@ -180,20 +188,34 @@ class CapacityBar(QWidget):
         self.setLayout(vbox(self.title, self.bar, self.caption, margins=0, spacing=5))
         self.hide()
 
-    def show_room(self, title: str, used_bytes: float, new_bytes: float, all_bytes: float, caption: str = "") -> None:
-        """Set the total and what will be used. `caption` replaces the usual line below the bar."""
-        free_bytes = all_bytes - used_bytes - new_bytes
-        used, new, rest = map(format_bytes, (used_bytes, new_bytes, abs(free_bytes)))
-        template = "Used {used}, new {new}, free {rest}"
-        color = "accent"
+    def show_room(
+        self, title: str, cluster: Cluster, node: Node, vm: VirtualMachine, new_bytes: int | None = None
+    ) -> None:
+        """Show a VM that will take `new_bytes` on the node, or else one that is there already."""
+        own_bytes = vm.assigned_bytes if new_bytes is None else new_bytes
+        others_bytes = node.memory_bytes - cluster.free_bytes_on(node.id)
+        if vm.owner == node.id:
+            others_bytes -= vm.assigned_bytes
+        free_bytes = node.memory_bytes - others_bytes - own_bytes
+        bar = ChartBar("", others_bytes, "", node.memory_bytes, "accent", used=others_bytes)
+        caption = "Used {used}, new {new}, free {rest}"
+        if new_bytes is None:
+            caption = "{rest} available. The blue part is {vm}."
         if free_bytes < 0:
-            template = "Used {used}, new {new}, lacking {rest}"
-            color = "bad"
+            caption = "Used {used}, new {new}, lacking {rest}"
+            bar = replace(bar, color="bad")
+        is_own_unread = vm.unread_memory is not None and own_bytes > 0
+        if doubt_on_free_memory(cluster, node.id):
+            caption = "New {new}, free memory unknown" if new_bytes and not is_own_unread else "Free memory unknown"
+            bar = replace(bar, value=0.0, used=0.0, is_minimum=True)
+        elif is_own_unread:
+            caption = "Used {used}. The memory of {vm} wasn't read."
+            bar = replace(bar, is_minimum=True)
+        elif own_bytes:
+            bar = replace(bar, value=others_bytes + max(own_bytes, _MIN_NEW_SHARE * node.memory_bytes))
+        used, new, rest = map(format_bytes, (others_bytes, own_bytes, abs(free_bytes)))
         self.title.setText(title)
-        self.caption.setText(caption or tr(template, used=used, new=new, rest=rest))
-        drawn_bytes = max(0.0, used_bytes)
-        if new_bytes > 0:
-            drawn_bytes += max(new_bytes, _MIN_NEW_SHARE * all_bytes)
-        self.bar.show_bars([ChartBar("", drawn_bytes, "", all_bytes, color, used=used_bytes)])
+        self.caption.setText(tr(caption, used=used, new=new, rest=rest, vm=vm.name))
+        self.bar.show_bars([bar])
         self.bar.setAccessibleName(f"{title}: {self.caption.text()}")
         self.show()

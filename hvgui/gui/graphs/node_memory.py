@@ -9,6 +9,7 @@ import numpy as np
 from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
@@ -92,13 +93,17 @@ class HostMemoryPanel(MetricsPanel):
     def _show_values(self) -> None:
         cluster = self.bridge.cluster
         record = cluster.nodes[self.node]
-        self.counter.setText(self._room_text() if record.has_power and record.unanswered_since_ns is None else "")
+        self.counter.setText("")
         if record.unanswered_since_ns is not None:
             self.figures.setText(tr("{name} doesn't answer, so its available memory is unknown.", name=record.name))
             return
         if not record.has_power:
             self.figures.setText(tr("{name} is down, so it has no memory for VMs.", name=record.name))
             return
+        if doubt_on_free_memory(cluster, self.node):
+            self.figures.setText(tr("The available memory is unknown. The graph assumes the sizes that weren't read."))
+            return
+        self.counter.setText(self._room_text())
         free = max(0, cluster.free_bytes_on(self.node))
         ratio = overcommitment(cluster, self.node)
         overcommitted = "Memory isn't overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."

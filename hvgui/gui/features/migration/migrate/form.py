@@ -17,6 +17,7 @@ from hvgui.cluster.records.network import Network, NetworkRole
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.gui.commands.availability import FEW
@@ -279,9 +280,10 @@ class MigrateForm(FormPage):
 
     def _show_targets(self) -> None:
         if len(self._vms) == 1:
-            notes = notes_of(self._bridge.cluster, self._rated, self._target)
+            cluster = self._bridge.cluster
+            notes = notes_of(cluster, self._rated, self._target)
             rows = [
-                replace(self._rows[target.node], note=notes[target.node], is_rated=not is_doubted(target))
+                replace(self._rows[target.node], note=notes[target.node], is_rated=not is_doubted(cluster, target))
                 for target in self._rated
             ]
         else:
@@ -293,6 +295,8 @@ class MigrateForm(FormPage):
         there_counts = Counter(cluster.vms[vm].owner for vm in self._vms if vm in cluster.vms)
         for node in sorted(cluster.nodes.values(), key=lambda node: -self._fit_counts.get(node.id, 0)):
             free = tr("{size} free", size=format_bytes(max(0, cluster.free_bytes_on(node.id))))
+            if doubt_on_free_memory(cluster, node.id):
+                free = tr("not read")
             if not node.is_up:
                 free = ""
             row = TargetRow(node.id, node.name, 0.0, free, "")

@@ -194,8 +194,7 @@ class MigratePage(Page):
             return
         node = cluster.nodes[scene.target]
         title = tr("Memory of {node} after the migration", node=node.name)
-        used_bytes = node.memory_bytes - cluster.free_bytes_on(node.id)
-        self.room.show_room(title, used_bytes, scene.vm.assigned_bytes, node.memory_bytes)
+        self.room.show_room(title, cluster, node, scene.vm, scene.vm.assigned_bytes)
 
 
 def _show_text(label: QLabel, text: str) -> None:
@@ -224,5 +223,8 @@ def _whereabouts(cluster: Cluster, scene: MigrationScene) -> str:
             return tr("{vm} has moved from {source} to {target}", **route)
     node = node_name(cluster, vm.owner)
     if vm.is_running and not is_last_known(cluster, vm):
-        return tr("{vm} runs on {node} with {memory}", vm=vm.name, node=node, memory=format_bytes(vm.memory_bytes))
+        template = "{vm} runs on {node} with {memory}"
+        if vm.unread_memory is not None:
+            template = "{vm} runs on {node} with {memory} (assumed)"
+        return tr(template, vm=vm.name, node=node, memory=format_bytes(vm.memory_bytes))
     return tr("{vm} is {state} on {node}", vm=vm.name, state=vm_status(cluster, vm).lower(), node=node)

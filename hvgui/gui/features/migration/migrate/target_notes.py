@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.model.labels.vms import node_name
@@ -46,7 +47,7 @@ def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None)
     notes = {}
     untroubled = []
     for target in targets:
-        trouble = _trouble(target, chosen_problems, is_chosen=target.node == chosen)
+        trouble = _trouble(cluster, target, chosen_problems, is_chosen=target.node == chosen)
         if not trouble:
             untroubled.append(target)
         notes[target.node] = trouble or _what_is_left(target.lefts[0])
@@ -61,12 +62,13 @@ def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None)
     return notes
 
 
-def is_doubted(target: Target) -> bool:
+def is_doubted(cluster: Cluster, target: Target) -> bool:
     """Return whether a node only suits the VM if something that wasn't read is as assumed."""
-    return target.is_suitable and any(problem.code == "not-read" for problem in target.problems)
+    is_unread = any(problem.code == "not-read" for problem in target.problems)
+    return target.is_suitable and (is_unread or doubt_on_free_memory(cluster, target.node) is not None)
 
 
-def _trouble(target: Target, reported: set[Problem], *, is_chosen: bool) -> str:
+def _trouble(cluster: Cluster, target: Target, reported: set[Problem], *, is_chosen: bool) -> str:
     """Return what speaks against a node. The `reported` problems are already in the answer, and aren't repeated."""
     unreported = [problem for problem in target.problems if problem not in reported]
     problems = blockers(target.problems) or unreported
@@ -76,7 +78,7 @@ def _trouble(target: Target, reported: set[Problem], *, is_chosen: bool) -> str:
         return tr("Can't host it")
     if target.uncovered and not is_chosen:
         return tr("The cluster would lose its N-1 capacity")
-    if is_doubted(target):
+    if is_doubted(cluster, target):
         return tr("May not be able to host it")
     return target.drawbacks.text
 

@@ -126,6 +126,8 @@ class NewVmJob(RequestJob):
             return []
         title = tr("Memory of {node}", node=node_name(self.cluster, vm.owner))
         node_memory = metric_view(self, title, Quantity.BYTES, ("node_memory_bytes", vm.owner), "Used")
+        if vm.owner in self.cluster.nodes and doubt_on_free_memory(self.cluster, vm.owner):
+            node_memory = replace(node_memory, note=tr("Memory that wasn't read is assumed."))
         space = storage_views(self, self.place)[:1]
         if self.draft.obstacle:
             return [node_memory, *space]  # A VM that is refused has no curves.
@@ -228,13 +230,8 @@ class NewVmPicture(QWidget):
     def _draw_memory(self, vm: VirtualMachine) -> None:
         cluster = self._job.cluster
         node = cluster.nodes[vm.owner]
-        others_bytes = node.memory_bytes - max(0, cluster.free_bytes_on(node.id)) - vm.assigned_bytes
-        own_bytes = vm.assigned_bytes or vm.memory.settings.startup_bytes
         title = tr("Memory of {node} with the new VM", node=node.name)
-        caption = ""
-        if doubt_on_free_memory(cluster, node.id):
-            caption = tr("New {size}, free memory unknown", size=format_bytes(own_bytes))
-        self.memory_bar.show_room(title, others_bytes, own_bytes, node.memory_bytes, caption)
+        self.memory_bar.show_room(title, cluster, node, vm, vm.assigned_bytes or vm.memory.settings.startup_bytes)
 
     def _draw_space(self, vm: VirtualMachine, place: StoragePlace) -> None:
         job = self._job

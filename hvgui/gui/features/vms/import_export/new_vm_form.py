@@ -230,7 +230,9 @@ class NewVmForm(JobForm):
     def _row_of(self, cluster: Cluster, target: Target) -> TargetRow:
         """A node without a problem gets one short line, so that four fit. Its tooltip has the rest."""
         row = target_row(cluster, target)
-        if row.tone or doubt_on_free_memory(cluster, target.node):
+        if doubt_on_free_memory(cluster, target.node):
+            return dataclasses.replace(row, is_rated=False)
+        if row.tone:
             return row
         left = format_bytes(max(0, cluster.free_bytes_on(target.node) - self.memory.value))
         return dataclasses.replace(row, note=tr("Leaves about {size} of memory free", size=left))

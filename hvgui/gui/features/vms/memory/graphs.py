@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.dynamic_memory import is_dynamic
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShares
@@ -151,23 +152,19 @@ class MemoryGraphs(QWidget):
         cluster = self._outlook.cluster
         node = cluster.nodes[vm.owner]
         title = tr("Memory of {name}", name=node.name)
-        free_bytes = max(0, cluster.free_bytes_on(node.id))
         is_silent = node.unanswered_since_ns is not None or not node.is_up
-        available = format_bytes(free_bytes)
-        if is_silent:
-            available = "–"
-        self._available.setText(available)
+        self._available.setText("–" if is_silent else format_bytes(max(0, cluster.free_bytes_on(node.id))))
         settings = vm.memory.settings
         likely_bytes = min(settings.most_bytes, _USUAL_GROWTH * settings.startup_bytes)
         is_thin = likely_bytes < _THIN_LAYER_SHARE * node.memory_bytes
-        self.node_chart.setVisible(not is_thin)
-        self.node_bar.setVisible(is_thin and not is_silent)
-        if not is_thin:
+        # Only the bar can show memory as unknown.
+        has_bar = is_thin or doubt_on_free_memory(cluster, node.id) is not None
+        self.node_chart.setVisible(not has_bar)
+        self.node_bar.setVisible(has_bar and not is_silent)
+        if not has_bar:
             self._draw_node(vm, title)
         elif not is_silent:
-            others_bytes = node.memory_bytes - free_bytes - vm.assigned_bytes
-            caption = tr("{size} available. The blue part is {vm}.", size=available, vm=vm.name)
-            self.node_bar.show_room(title, others_bytes, vm.assigned_bytes, node.memory_bytes, caption)
+            self.node_bar.show_room(title, cluster, node, vm)
 
     def _draw_node(self, vm: VirtualMachine, title: str) -> None:
         if self.chart.drawing is None:
