@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
 
 from barely_read import GB, barely_read, barely_read_record
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
+from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.widgets.host_rating import TargetList
+from hvgui.requests.vms.snapshots import TakeSnapshot
+from lockstep import PATIENCE_SECONDS
 from user_actions import answer_text, main_button, run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
@@ -24,7 +29,10 @@ def test_assumed_size_of_a_volume_refuses_no_extension(qtbot, furnished, tmp_pat
     dialog.form["new size"].value = 800 * GB
     qtbot.waitUntil(lambda: "800 GB" in answer_text(dialog) and main_button(dialog).isEnabled())
     dialog.redraw()
-    assert dialog.graph.view.title == "Assumed size"
+    size = dialog.graph.chart.curve("Size")
+    assert np.isnan(size.measured[1]).all(), "the assumed size isn't drawn"
+    assert size.forecast[1][-1] == 800 * GB
+    assert dialog.graph.chart.curve("Known files").measured[1][-1] == 900 * GB
 
 
 def test_only_checkpoints_that_were_read_are_none(furnished, tmp_path):
@@ -54,3 +62,77 @@ def test_free_memory_is_no_figure_if_that_of_the_node_or_a_vm_is_unread(qtbot, f
     run_command(app, "new-vm.create")
     caption = visible_widget(app, JobDialog).picture.memory_bar.caption
     qtbot.waitUntil(lambda: caption.text() == "New 2 GB, free memory unknown")
+
+
+def _opened(app, ref, command):
+    select_object(app, ref)
+    run_command(app, command)
+    dialog = visible_widget(app, JobDialog)
+    dialog.redraw()
+    return dialog
+
+
+def _vm_ref(app, name):
+    return next(vm_ref(vm.id) for vm in app.bridge.cluster.vms.values() if vm.name == name)
+
+
+def test_no_memory_bar_draws_what_was_not_read(qtbot, furnished, tmp_path):
+    inventory = barely_read()
+    for host in inventory["hosts"]:
+        del host["VMHost"]["MemoryCapacity"]
+    app = furnished(barely_read_record(tmp_path, inventory))
+    for command in ("vm.live-migrate-ask", "vm.memory", "new-vm.create"):
+        dialog = _opened(app, _vm_ref(app, "SQL01"), command)
+        room = dialog.findChild(CapacityBar)
+        qtbot.waitUntil(room.isVisible)
+        assert "free memory unknown" in room.caption.text().lower()
+        assert [(bar.value, bar.is_minimum) for bar in room.bar.bars] == [(0, True)]
+        for targets in dialog.findChildren(TargetList):
+            assert [row.note for row in targets.rows if row.is_rated and row.stars] == []
+        dialog.reject()
+
+
+def test_migrate_adds_no_assumed_memory_to_its_target(qtbot, furnished, tmp_path):
+    inventory = barely_read()
+    del inventory["vms"][0]["MemoryStartup"], inventory["vms"][0]["MemoryAssigned"]
+    app = furnished(barely_read_record(tmp_path, inventory))
+    page = _opened(app, _vm_ref(app, "DC01"), "vm.live-migrate-ask").page
+    qtbot.waitUntil(page.room.isVisible)
+    (bar,) = page.room.bar.bars
+    assert (bar.value, bar.is_minimum) == (bar.used, True)
+    assert page.room.caption.text().endswith("The memory of DC01 wasn't read.")
+    assert page.subject.text().endswith("(assumed)")
+
+
+@pytest.mark.parametrize("unread_count", [0, 1, 3])
+def test_add_node_shows_its_gain_and_counts_no_assumed_memory(qtbot, furnished, tmp_path, unread_count):
+    inventory = barely_read()
+    for host in inventory["hosts"][:unread_count]:
+        del host["VMHost"]["MemoryCapacity"]
+    app = furnished(barely_read_record(tmp_path, inventory))
+    dialog = _opened(app, Ref(Kind.CLUSTER), "cluster.add-node")
+    qtbot.waitUntil(lambda: any(curve.edges for curve in dialog.graph.chart.curves))
+    curves = dialog.graph.chart.curves
+    read = list(app.bridge.cluster.nodes.values())[unread_count:]
+    assert curves[-1].measured[1][-1] == sum(node.memory_for_vms_bytes for node in read)
+    assert any("largest" in curve.name for curve in curves) == (not unread_count)
+    assert ("HV1" in dialog.graph.note.text()) == bool(unread_count)
+
+
+@pytest.mark.parametrize("is_age_known", [True, False])
+def test_apply_says_that_the_lost_changes_were_not_read(qtbot, furnished, tmp_path, is_age_known):
+    app = furnished(barely_read_record(tmp_path))
+    ref = _vm_ref(app, "DC01")
+    if is_age_known:
+        _skip_minutes(qtbot, app, 1)
+    app.bridge.session.submit(TakeSnapshot(ref.vm, "before")).result(PATIENCE_SECONDS)
+    _skip_minutes(qtbot, app, 5)
+    graph = _opened(app, ref, "vm.revert").graph
+    qtbot.waitUntil(lambda: "wasn't read" in graph.note.text())
+    assert bool(graph.chart.curves[0].edges) == is_age_known
+
+
+def _skip_minutes(qtbot, app, minutes):
+    until_ns = app.bridge.time_ns + minutes * 60 * 10**9
+    app.bridge.skip_to(until_ns)
+    qtbot.waitUntil(lambda: app.bridge.time_ns >= until_ns)

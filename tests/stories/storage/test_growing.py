@@ -196,6 +196,7 @@ def test_extension_of_a_witness_claims_no_free_space(qtbot, furnished):
     dialog.redraw()
     assert [part.label for part in dialog.picture.picture.parts] == ["Use not known", "New space"]
     assert dialog.graph.view.title == "Size"
+    assert [sizes[-1] for _, sizes in dialog.graph.chart.curves[-1].edges] == [0, witness.size_bytes]
 
 
 @pytest.mark.thorough

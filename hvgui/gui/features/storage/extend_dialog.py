@@ -16,12 +16,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.past_use import PastUse, past_use_of
 from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.rules.volume_facts import is_use_known
-from hvgui.cluster.rules.volume_space import StoragePlace, place_size
+from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace, place_size
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.features.storage.extend_outlook import outlook_view
+from hvgui.gui.features.storage.extend_outlook import outlook_view, unread_use_view
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.phase import JobPhase
@@ -76,6 +76,7 @@ class ExtendJob(RequestJob):
         self.ref = ref
         self._sentences: tuple[str, ...] = ()
         self._plan(_unchanged(self.cluster, ref))
+        self._ledger = SpaceLedger(self.place)
 
     def _plan(self, extension: LunExtension) -> None:
         """Keep what the draft does, because the cluster only has the old size until it's sent."""
@@ -110,10 +111,9 @@ class ExtendJob(RequestJob):
     def views(self) -> list[GraphView]:
         extension = self.extension
         new_size = place_size(self.after, self.place)
-        title = tr("Assumed size") if extension.is_old_size_assumed else tr("Size")
-        size = step_view(self, title, extension.old_bytes, extension.new_bytes)
         if self._old_size is None or new_size is None or not self.knows_free_space:
-            return [size]
+            return [unread_use_view(self, extension, self._ledger.use_in(self.cluster))]
+        size = step_view(self, tr("Size"), extension.old_bytes, extension.new_bytes)
         past = PastUse()
         if extension.volume is not None:
             past = past_use_of(self.cluster, extension.volume)

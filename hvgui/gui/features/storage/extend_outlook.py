@@ -9,7 +9,7 @@ import numpy as np
 
 from hvgui.cluster.results.use_trend import UseTrend
 from hvgui.cluster.rules.past_use import PastUse
-from hvgui.cluster.rules.volume_space import PlaceSize
+from hvgui.cluster.rules.volume_space import PlaceSize, SpaceUse
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
@@ -17,8 +17,9 @@ from hvgui.gui.graphs.live_chart import Curve, LimitLine
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.views import GraphView, Span
+from hvgui.gui.jobs.views import SECONDS_BEFORE, GraphView, Span
 from hvgui.gui.style.translate import tr
+from hvgui.requests.storage.extend_volume import LunExtension
 
 _DAY_SECONDS = 86_400.0
 _MONTHS = 12
@@ -54,6 +55,21 @@ def outlook_view(job: Job[Any], before: PlaceSize, after: PlaceSize, past: PastU
     )
 
 
+def unread_use_view(job: Job[Any], extension: LunExtension, use: SpaceUse) -> GraphView:
+    """Return the size above a band for the used space, of which only the VMs' disk files are known."""
+    span = (job.start_seconds - SECONDS_BEFORE, job.start_seconds + SECONDS_BEFORE / 2)
+    files_bytes = use.detached_bytes + sum(space.total_bytes - space.memory_bytes for space in use.vms)
+    old_bytes = np.nan if extension.is_old_size_assumed else extension.old_bytes
+    files = Curve(tr("Known files"), ColorRole.MAIN, (np.array(span), np.full(2, float(files_bytes))), filled=True)
+    curves = [files, _size_curve(job, span, old_bytes, extension.new_bytes)]
+    note = tr("Its old size and its used space aren't known. It holds at least the known files.")
+    if not extension.is_old_size_assumed:
+        edges = (files.measured, (np.array(span), np.full(2, old_bytes)))
+        curves.append(Curve("", ColorRole.LIMIT, edges=edges, edge_labels=(tr("minimum use"), tr("maximum use"))))
+        note = tr("Its used space isn't known. It's somewhere in the gray band.")
+    return GraphView("use", tr("Size"), Quantity.BYTES, lambda: curves, span=lambda: span, note=note, is_measured=False)
+
+
 def _allowed_growth(now: float, before: PlaceSize, after: PlaceSize) -> Curve:
     year = np.array([now, now + _YEAR_DAYS * _DAY_SECONDS])
     rooms_bytes = (before.room_bytes, after.room_bytes)
@@ -80,7 +96,7 @@ def _past_line(now: float, days_ahead: float, used_bytes: int, past: PastUse) ->
     return times, sizes
 
 
-def _size_curve(job: Job[Any], span: Span, old_bytes: int, new_bytes: int) -> Curve:
+def _size_curve(job: Job[Any], span: Span, old_bytes: float, new_bytes: int) -> Curve:
     """The new size is dashed until the volume has it."""
     times = np.array([span[0], job.start_seconds, job.start_seconds, span[1]])
     sizes = np.array([old_bytes, old_bytes, new_bytes, new_bytes], dtype=float)

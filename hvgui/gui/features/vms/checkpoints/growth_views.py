@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
 import numpy as np
 
+from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.volume_space import StoragePlace, place_size, vm_space
@@ -47,7 +49,7 @@ def week_views(job: Job[Any], vms: Sequence[VirtualMachine], place: StoragePlace
         ColorRole.MAIN,
         (np.array([span[0], now]), np.array([now_bytes, now_bytes])),
         edges=tuple((week, np.array([now_bytes, end_bytes])) for end_bytes in ends_bytes),
-        edge_labels=tuple(tr("if {share} changes a day", share=format_percent(share)) for share in _DAILY_SHARES),
+        edge_labels=_example_labels(),
     )
     limits = []
     if size := place_size(job.cluster, place):
@@ -70,8 +72,12 @@ def week_views(job: Job[Any], vms: Sequence[VirtualMachine], place: StoragePlace
     return [view]
 
 
-def lost_changes_view(job: Job[Any], taken_seconds: float, lost_bytes: int) -> GraphView:
-    """Return what a VM has written since its last checkpoint, up to the moment when that is discarded."""
+def _example_labels() -> tuple[str, ...]:
+    return tuple(tr("if {share} changes a day", share=format_percent(share)) for share in _DAILY_SHARES)
+
+
+def lost_changes_view(job: Job[Any], vm: VirtualMachine, taken_seconds: float, lost_bytes: float) -> GraphView:
+    """Return what a VM has written since its last checkpoint, until that is discarded. NaN: it isn't known."""
     margin_seconds = _MARGIN_SHARE * (job.start_seconds - taken_seconds)
     span = (taken_seconds, job.start_seconds + margin_seconds)
     times = [taken_seconds, job.start_seconds]
@@ -85,4 +91,14 @@ def lost_changes_view(job: Job[Any], taken_seconds: float, lost_bytes: int) -> G
     curve = plain_curve((np.array(times), np.array(sizes)), forecast, name="Changes")
     title = tr("Since the snapshot")
     note = tr("Only the size of the changes is known, and not when they were written.")
+    if np.isnan(lost_bytes):
+        data_bytes = sum(file.file_bytes for file in files(vm.snapshots, vm.disks).values())
+        data_bytes += max_unread_bytes(job.cluster, vm)
+        days = (job.start_seconds - taken_seconds) / _DAY_SECONDS
+        ends_bytes = (min(1.0, days * share) * data_bytes for share in _DAILY_SHARES)
+        edges = tuple((np.array(times[:2]), np.array([0.0, end_bytes])) for end_bytes in ends_bytes)
+        note = tr("How much {vm} has written wasn't read.", vm=vm.name)
+        if data_bytes:
+            curve = replace(curve, edges=edges, edge_labels=_example_labels())
+            note += " " + tr("The band shows examples, as shares of its data.")
     return GraphView("changes", title, Quantity.BYTES, lambda: [curve], span=lambda: span, note=note, is_measured=False)

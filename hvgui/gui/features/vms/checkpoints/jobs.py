@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import math
 from collections.abc import Iterator
 
 from msgspec.structs import replace
@@ -295,8 +296,8 @@ class ApplyCheckpointJob(CheckpointJob):
     is_revert = False
     """Whether it was opened as Revert, which returns to the VM's current checkpoint."""
     _taken_seconds = 0.0
-    _lost_bytes = 0
-    """What the draft discards, and since when that was written. 0: nothing, or it isn't known."""
+    _lost_bytes = 0.0
+    """What the draft discards. 0: nothing, or the checkpoint's age isn't known. NaN: the VM's writes weren't read."""
 
     def set_draft(self, draft: Draft) -> None:
         if self.phase is JobPhase.DRAFTING:
@@ -310,6 +311,8 @@ class ApplyCheckpointJob(CheckpointJob):
         if age and age.total_seconds() > 0:
             self._taken_seconds = self.now_seconds - age.total_seconds()
             self._lost_bytes = unsaved_bytes(self.vm)
+            if not self._lost_bytes and self._has_unread_writes:
+                self._lost_bytes = math.nan
 
     @property
     def verb(self) -> str:
@@ -342,11 +345,15 @@ class ApplyCheckpointJob(CheckpointJob):
     def views(self) -> list[GraphView]:
         views = work_views(self, tr("Left to save"), self._takes_first * memory_to_keep(self.vm, self.cluster))
         if self._lost_bytes and not self._takes_first and self.draft.wanted:
-            views.append(lost_changes_view(self, self._taken_seconds, self._lost_bytes))
+            views.append(lost_changes_view(self, self.vm, self._taken_seconds, self._lost_bytes))
         # A VM that has stopped for this job keeps the graph in which that shows.
         if self.vm.state.holds_memory or self.phase is not JobPhase.DRAFTING:
             title = tr("Memory of {vm}", vm=self.vm.name)
-            views.append(metric_view(self, title, Quantity.BYTES, ("vm_memory_bytes", self.vm.id)))
+            memory = metric_view(self, title, Quantity.BYTES, ("vm_memory_bytes", self.vm.id))
+            if not views and self._has_unread_writes and not unsaved_bytes(self.vm):
+                note = tr("How much {vm} has written since its snapshot wasn't read.", vm=self.vm.name)
+                memory = dataclasses.replace(memory, note=note)
+            views.append(memory)
         return [*views, *self._space_views()][:4]
 
     def promise(self, time: str) -> str:
