@@ -50,6 +50,12 @@ def why_it_stays(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId
         return stay_for(cluster, vm, StayCode.NO_STORAGE)
     if vm.state is not VmState.RUNNING:
         return stay_for(cluster, vm, StayCode.NOT_RUNNING)
+    # What rules out every node for good comes first, because freeing memory or resuming a node wouldn't help.
+    return _stay_by_obstacles(cluster, vm) or _stay_for_now(cluster, vm, absent)
+
+
+def _stay_for_now(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId]) -> Stay:
+    """Return the first reason for which each of the other nodes refuses a running VM."""
     obstacles: dict[str, list[NodeId]] = {}
     for node in _other_owners(cluster, vm):
         problem = _first_obstacle(cluster, vm, node)
