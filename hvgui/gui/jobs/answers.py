@@ -87,7 +87,7 @@ def _time_left(job: Job[Any], task: Task | None, progress: MigrationProgress | N
         return ""
     if progress is None or progress.phase is Phase.FORMATTING:
         return tr("About {time} left.", time=time)
-    return tr("About {time} left at {rate}.", time=time, rate=format_rate(progress.link_bytes_per_second))
+    return tr("About {time} left. Current speed: {rate}.", time=time, rate=format_rate(progress.link_bytes_per_second))
 
 
 def unfinished_answer(job: Job[Any], later_tasks: Sequence[Task] = ()) -> Brief:

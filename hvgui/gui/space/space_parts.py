@@ -111,20 +111,18 @@ def space_picture(
     min_share: float = 0.05,
 ) -> SpacePicture:
     """Return the parts. With a `focus`, all other VMs are gathered, and otherwise those below `min_share`."""
-    # A job draws its own files as new.
-    use = _with_arriving_files(use, drawn_apart=(focus or ()) if change.is_booked else ())
-    file_bytes = sum(map(attrgetter("total_bytes"), use.vms)) + use.detached_bytes
+    if use.size is None:
+        used_bytes = whole_bytes = _file_bytes(use) + sum(size_bytes for _, size_bytes in use.arriving)
+    else:
+        used_bytes, whole_bytes = use.size.used_bytes, use.size.size_bytes
+    booked_bytes = change.added_bytes - change.late_bytes
+    use = _with_arriving_files(use, used_bytes, focus or (), booked_bytes if change.is_booked else 0)
     memory_bytes = sum(map(attrgetter("memory_bytes"), use.vms))
     growth_bytes = sum(map(attrgetter("growth_bytes"), use.vms))
-    used_bytes = whole_bytes = file_bytes
-    if use.size is not None:
-        used_bytes = use.size.used_bytes
-        whole_bytes = use.size.size_bytes
-    unexplained_bytes = used_bytes - file_bytes
+    unexplained_bytes = used_bytes - _file_bytes(use)
 
     # Booked files belong to no VM while they are written, and to their VM afterward. They must be drawn only once.
     attached_bytes = 0
-    booked_bytes = change.added_bytes - change.late_bytes
     used_bytes += change.late_bytes
     is_counted_for_vms = not focus and any(space.arriving_bytes for space in use.vms)
     could_be_unattached = unexplained_bytes != 0 and unexplained_bytes + memory_bytes >= booked_bytes
@@ -154,16 +152,20 @@ def space_picture(
     return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes, excess_bytes)
 
 
-def _with_arriving_files(use: SpaceUse, drawn_apart: Collection[VmId]) -> SpaceUse:
-    """Count the files that are being written for their VMs, as far as the used space includes them already."""
-    if not use.arriving or use.size is None:
+def _file_bytes(use: SpaceUse) -> int:
+    return sum(space.total_bytes for space in use.vms) + use.detached_bytes
+
+
+def _with_arriving_files(use: SpaceUse, used_bytes: int, focus: Collection[VmId], new_bytes: int) -> SpaceUse:
+    """Count the files that are being written for their VMs, except the `new_bytes` of the focus that a job draws."""
+    if not use.arriving:
         return use
     spaces = {space.vm: space for space in use.vms}
     known_bytes = use.detached_bytes + sum(space.total_bytes - space.memory_bytes for space in use.vms)
-    unexplained_bytes = use.size.used_bytes - known_bytes
+    unexplained_bytes = used_bytes - known_bytes
     for vm, reserved_bytes in use.arriving:
-        size_bytes = min(reserved_bytes, unexplained_bytes)
-        if vm in drawn_apart or size_bytes <= 0:
+        size_bytes = min(reserved_bytes - (new_bytes if vm in focus else 0), unexplained_bytes)
+        if size_bytes <= 0:
             continue
         unexplained_bytes -= size_bytes
         space = spaces.get(vm, VmSpace(vm, 0, 0, 0, 0))

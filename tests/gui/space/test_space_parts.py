@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read_record
+from barely_read import barely_read, barely_read_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind
@@ -138,3 +138,19 @@ def test_file_whose_size_was_not_read_is_not_called_empty_or_left_over(tmp_path)
     (own,) = (part for part in parts if part.vm == vm.id)
     assert own.size_text.startswith(("≥", "Not read"))
     assert [part.label for part in parts if part.kind is SpacePartKind.NO_VM] == ["Unread files"]
+
+
+@pytest.mark.parametrize("is_use_read", [True, False])
+@pytest.mark.parametrize("is_in_focus", [True, False])
+def test_other_vms_keep_their_size_while_files_arrive(tmp_path, is_use_read, is_in_focus):
+    inventory = barely_read()
+    if not is_use_read:
+        del inventory["sharedVolumes"][0]["SharedVolumeInfo"][0]["Partition"]["FreeSpace"]
+    world = new_world(barely_read_record(tmp_path, inventory))
+    vm = next(vm for vm in world.cluster.vms.values() if vm.name == "FILE01")
+    focus = (vm.id,) if is_in_focus else ()
+    before = _picture(world.cluster, SpaceChange(400 * GIB), focus)
+    run.apply(world, MoveStorage(vm.id, VOLUME1), Silent())
+    assert world.cluster.tasks
+    during = _picture(world.cluster, SpaceChange(400 * GIB, is_booked=True), focus)
+    assert _gigabytes(during) == _gigabytes(before)

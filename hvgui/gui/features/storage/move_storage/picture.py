@@ -83,8 +83,9 @@ class MovePicture(QWidget):
         size_bytes = job.moved.arriving[target]
         max_bytes = size_bytes + job.moved.growth[target]
         change = SpaceChange(size_bytes, max_bytes, label, is_minimum=self._has_unread_files(vms))
+        focus = vms if len(vms) == 1 else []  # It may have files there already.
         if job.phase is not JobPhase.RUNNING:
-            return _PlaceRow(target, size_bytes, change, [])
+            return _PlaceRow(target, size_bytes, change, focus)
         # A volume reserves the space for a file from the start.
         done_share = sum(part.done_share for part in job.parts) / len(job.parts)
         # The bar already has the growth of the VMs that have arrived.
@@ -94,7 +95,7 @@ class MovePicture(QWidget):
         change = replace(change, max_bytes=size_bytes + growth_bytes, done_share=done_share)
         if target.volume is not None:
             change = replace(change, is_booked=True, late_bytes=job.memory_bytes_bound_for(target))
-        return _PlaceRow(target, 0, change, [])
+        return _PlaceRow(target, 0, change, focus)
 
     def _has_unread_files(self, vms: list[VmId]) -> bool:
         cluster = self._job.cluster
