@@ -27,7 +27,7 @@ from hvgui.cluster.rules.gap_topics import TOPICS, About
 from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, HEALTH_CHECKS
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
-from hvgui.cluster.rules.sources import ENTERED, SIZES, Subject, is_tried, origin_of
+from hvgui.cluster.rules.sources import ENTERED, SIZES, Subject, is_size_known, is_tried, origin_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 
@@ -342,6 +342,10 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
     names = _names(cluster, gap)
     if gap.topic is Topic.WITNESS_STATE and quorum.model is QuorumModel.NODE_AND_SHARE and not quorum.witness_share:
         return "the path of the witness share"
+    volumes = (cluster.volumes[volume] for volume in gap.volumes if volume in cluster.volumes)
+    is_of_space = gap.topic is Topic.VOLUME_SPACE and gap.cause is GapCause.MISSING
+    if is_of_space and names and all(is_size_known(cluster, volume) for volume in volumes):
+        return f"the used space of {names}"
     if names:
         return f"{rules.fact} of {names}"
     return rules.fact + _WHOLE_KIND_PHRASES.get(rules.about, "")

@@ -1,26 +1,35 @@
-"""Whether the size, the use and the speed of a volume are known, or only assumed by its import."""
+"""Whether the use, the speed and the access of a volume are known, or only assumed by its import."""
 
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGap, GapCause, Question, Topic
+from hvgui.cluster.records.gaps import Check, FactGap, GapCause, Question, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.rules.gaps import doubts
-from hvgui.cluster.rules.sources import origin_of
+from hvgui.cluster.rules.last_known import is_cluster_silent
+from hvgui.cluster.rules.sources import is_size_known, origin_of
 from hvgui.cluster.values.ids import LunId
-
-
-def is_size_known(cluster: Cluster, volume: Volume) -> bool:
-    """Return whether the size of a volume was read or given."""
-    origin = origin_of(cluster, Input.VOLUME_SIZE, volume)
-    return not volume.is_size_assumed and not (origin and origin.source.is_guess)
 
 
 def is_speed_known(cluster: Cluster, lun: LunId) -> bool:
     """Return whether the speed of a LUN's storage system, on which its latency depends, is more than a guess."""
     origin = origin_of(cluster, Input.STORAGE_SPEED, cluster.sans[cluster.luns[lun].san])
     return origin is None or not origin.source.is_guess
+
+
+def was_access_read(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether it's known if the nodes have direct access to a volume."""
+    if not cluster.collected:
+        return True
+    if is_cluster_silent(cluster):
+        return False
+    for gap in cluster.gaps.gaps:
+        if gap.topic in (Topic.VOLUMES, Topic.VOLUME_STATES) and (volume.id in gap.volumes or not gap.volumes):
+            return False
+    # The nodes of a pool have no paths to lose.
+    is_in_pool = cluster.pool.volume(volume.lun) is not None
+    return is_in_pool or (Check.VOLUME_ACCESS in cluster.gaps.checks and not volume.share)
 
 
 def unread_volumes(cluster: Cluster) -> list[FactGap]:

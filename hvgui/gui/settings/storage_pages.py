@@ -11,13 +11,13 @@ from hvgui.cluster.records.storage import FileSystem, Lun, LunUse, San, Volume, 
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.rules.offloading import file_system_of, is_file_system_known, is_odx_known
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.volume_facts import was_access_read
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.commands.request_commands import always_refused
 from hvgui.gui.features.storage.offload_fields import file_system_field, file_system_text, odx_field, odx_text
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.space.reach import was_access_read
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation

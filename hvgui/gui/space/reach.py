@@ -7,15 +7,16 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import BadState, Check, Topic
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Health, PoolVolume, Resiliency
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import open_faults
-from hvgui.cluster.rules.last_known import is_cluster_silent, is_pool_state_old
+from hvgui.cluster.rules.last_known import is_pool_state_old
 from hvgui.cluster.rules.pool_health import health, present_outage
 from hvgui.cluster.rules.storage_access import Access, lun_access, reaches_lun, volume_access
+from hvgui.cluster.rules.volume_facts import was_access_read
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.style.translate import counted, tr
@@ -162,20 +163,6 @@ def _reported_routes(cluster: Cluster, volume: Volume) -> dict[str, NodeRoute]:
         elif fault.kind is BadState.VOLUME_PAUSED:
             routes[fault.name] = NodeRoute.CUT_OFF
     return routes
-
-
-def was_access_read(cluster: Cluster, volume: Volume) -> bool:
-    """Return whether it's known if the nodes have direct access to a volume."""
-    if not cluster.collected:
-        return True
-    if is_cluster_silent(cluster):
-        return False
-    for gap in cluster.gaps.gaps:
-        if gap.topic in (Topic.VOLUMES, Topic.VOLUME_STATES) and (volume.id in gap.volumes or not gap.volumes):
-            return False
-    # The nodes of a pool have no paths to lose.
-    is_in_pool = cluster.pool.volume(volume.lun) is not None
-    return is_in_pool or (Check.VOLUME_ACCESS in cluster.gaps.checks and not volume.share)
 
 
 def _gathered(nodes: list[NodeReach]) -> tuple[NodeReach, ...]:

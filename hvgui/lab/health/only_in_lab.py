@@ -13,6 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.accepted_risks import NODE_NEEDED
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.past_readings import ClusterAsRead, Reading, Readings
 from hvgui.cluster.rules.sources import SIZES, Subject, inputs_of, is_tried
@@ -26,6 +27,16 @@ NOT_READ = "not-read"
 """The kind of the findings on what the import couldn't read."""
 _KINDS_THAT_VARY = (NOT_READ, "validate")
 """Versions of hvgui differ in these findings on the same cluster, so a stored one proves nothing by being gone."""
+_KINDS_OF_ABSENCE = ("node", NODE_NEEDED)
+_KINDS_THAT_REPLACE = {
+    "full-nodes:memory": ("no-reserve",),
+    "overload:memory": ("no-reserve", "vm-too-large", *_KINDS_OF_ABSENCE),
+    "overload:processors": _KINDS_OF_ABSENCE,
+    "failure-breaks-rule": _KINDS_OF_ABSENCE,
+    "n-1-unknown": ("no-reserve", *_KINDS_OF_ABSENCE),
+    "no-reserve": _KINDS_OF_ABSENCE,
+}
+"""For the key of a finding on capacity: the kinds of those that Health reports in its place when things get worse."""
 _SEVERITIES = {severity.value: severity for severity in HealthSeverity}
 
 
@@ -106,10 +117,23 @@ def only_in_lab(
         lacking = {finding.key: finding for finding in _missing_from_lab(imported.values(), keys)} | lacking
     if readings.by_date and readings.by_date[-1] != readings.own:
         lacking = _updated_by_reading(lacking, imported, readings.by_date[-1], keys)
+    open_in_lab = [finding for finding in in_lab if not _is_accepted(lab, finding)]
     still_open = (
-        finding for finding in lacking.values() if not lab.accepted_risks.covers(finding.key, finding.severity.value)
+        finding
+        for finding in lacking.values()
+        if not _is_accepted(lab, finding) and not _has_got_worse(finding, open_in_lab)
     )
     return tuple(sorted(still_open, key=lambda finding: list(HealthSeverity).index(finding.severity)))
+
+
+def _is_accepted(lab: Cluster, finding: HealthFinding | RealFinding) -> bool:
+    return lab.accepted_risks.covers(finding.key, finding.severity.value)
+
+
+def _has_got_worse(finding: RealFinding, in_lab: Iterable[HealthFinding]) -> bool:
+    """Return whether the lab only lacks a finding because a more serious one has taken its place."""
+    kinds = _KINDS_THAT_REPLACE.get(finding.key, ())
+    return any(other.kind in kinds and other.severity.is_worse_than(finding.severity) for other in in_lab)
 
 
 def _was_entered(lab: Cluster, finding: HealthFinding) -> bool:

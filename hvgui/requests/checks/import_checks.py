@@ -12,8 +12,8 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.domain_controllers import may_be_controller
+from hvgui.cluster.rules.sources import is_size_known
 from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_compared_bytes

@@ -15,9 +15,9 @@ from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import PoolVolume, StoragePool, lun_name_of
 from hvgui.cluster.rules.pool_capacity import capacity, unallocated_bytes
 from hvgui.cluster.rules.pool_health import present_outage
+from hvgui.cluster.rules.sources import is_size_known
 from hvgui.cluster.rules.thin_volumes import promised_bytes
 from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.powershell import cim_session, comment, get, is_2012, quoted, steps

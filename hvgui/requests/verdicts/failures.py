@@ -59,6 +59,11 @@ _GAPS_THAT_VOID_REASON: dict[ReasonCode, tuple[Topic, ...]] = {
 """With a gap on one of these topics, the reason may only come from an assumed value, so the verdict is unknown."""
 
 
+def rests_on_guess(reason: Reason, gaps: Iterable[FactGap]) -> bool:
+    """Return whether a reason may only come from a value that was assumed for one of these gaps."""
+    return any(gap.topic in _GAPS_THAT_VOID_REASON.get(reason.code, ()) for gap in gaps)
+
+
 class FailureVerdicts:
     """Judges failures for one state of a cluster. Migrations and restarts in progress count as complete."""
 
@@ -113,7 +118,7 @@ class FailureVerdicts:
                 reasons.append(replace(shortage, code=ReasonCode.LOW_ON_MEMORY))
         gaps = self.doubts_on(failure)
         topics = {gap.topic for gap in gaps}
-        reasons = [reason for reason in reasons if topics.isdisjoint(_GAPS_THAT_VOID_REASON.get(reason.code, ()))]
+        reasons = [reason for reason in reasons if not rests_on_guess(reason, gaps)]
         offline = tuple(loss.offline)
         is_voided = loss.answer == "no" and loss.reason not in reasons
         if is_voided and (bound := self._bound_vms(failure, topics)):

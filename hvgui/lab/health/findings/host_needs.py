@@ -14,8 +14,8 @@ from hvgui.cluster.records.vms import (
     memory_file_volume,
     reserves_memory_file,
 )
+from hvgui.cluster.rules.sources import is_size_known
 from hvgui.cluster.rules.switches import protected_inner_adapters
-from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes

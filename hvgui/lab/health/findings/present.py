@@ -15,6 +15,7 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import Failure
 from hvgui.cluster.rules.gaps import open_faults
 from hvgui.cluster.rules.quorum import shown_quorum_status
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun
@@ -46,6 +47,7 @@ from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.servicing import InstallUpdates
 from hvgui.requests.storage.shared_volumes import TurnOffRedirectedAccess
+from hvgui.requests.verdicts.failures import rests_on_guess
 from hvgui.requests.verdicts.network_statements import RESTORE_LINKS
 from hvgui.requests.verdicts.node_statements import WAIT_FOR_OPERATION
 
@@ -186,9 +188,7 @@ def _absent_node_findings(
         explains += ("firewall-closed",)
     finding = replace(_with_return_fix(cluster, node, finding), explains=explains)
     others = (other for other in evidence.up if other.id != node.id)
-    fatal = next(
-        (other for other in others if without_explained_vms(evidence.losses[other.id], explained).answer == "no"), None
-    )
+    fatal = next((other for other in others if _is_surely_fatal(evidence, other, explained)), None)
     if fatal is None:
         yield finding
         return
@@ -201,6 +201,14 @@ def _absent_node_findings(
     title = f"The cluster can't lose another node without {node.name}"
     key = key_of(NODE_NEEDED, node.name)
     yield HealthFinding(key, CRITICAL, title, risk, finding.objects, finding.fix, Urgency.NOW)
+
+
+def _is_surely_fatal(evidence: HealthEvidence, node: Node, explained: Collection[VmId]) -> bool:
+    """Return whether a node can't fail, for a reason that holds whatever the facts that weren't read."""
+    loss = without_explained_vms(evidence.losses[node.id], explained)
+    if loss.answer != "no":
+        return False
+    return loss.reason is None or not rests_on_guess(loss.reason, evidence.verdicts.doubts_on(Failure((node.id,))))
 
 
 def _with_return_fix(cluster: Cluster, node: Node, finding: HealthFinding) -> HealthFinding:

@@ -1,0 +1,59 @@
+"""Health states no more than was read, and calls no finding gone that has got worse."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from barely_read import GB, barely_read, barely_read_record
+from changed_clusters import NODE2, change_nodes
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.past_readings import Readings
+from hvgui.lab.health.check import findings_of
+from hvgui.lab.health.evidence import HealthEvidence
+from hvgui.lab.health.only_in_lab import only_in_lab
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity
+
+
+def _sentences(cluster: Cluster) -> str:
+    return " ".join(finding.sentence for finding in findings_of(HealthEvidence(cluster)))
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_absent_node_is_only_called_needed_if_the_memory_was_read(tmp_path: Path, is_read: bool) -> None:
+    inventory = barely_read()
+    if not is_read:
+        del inventory["hosts"][2]["VMHost"]["MemoryCapacity"]
+    inventory["vms"][1] |= {"MemoryStartup": 90 * GB, "MemoryAssigned": 90 * GB}
+    cluster = change_nodes(Cluster(barely_read_record(tmp_path, inventory)), NODE2, state=NodeState.PAUSED)
+    assert ("If HV1 fails meanwhile" in _sentences(cluster)) == is_read
+
+
+@pytest.mark.parametrize(("missing", "fact"), [("FreeSpace", "the used space"), ("Size", "the size and use")])
+def test_size_that_was_read_is_not_called_missing(tmp_path: Path, missing: str, fact: str) -> None:
+    inventory = barely_read()
+    del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"][missing]
+    assert f"doesn't specify {fact} of Volume2" in _sentences(Cluster(barely_read_record(tmp_path, inventory)))
+
+
+@pytest.mark.parametrize(
+    ("severity", "key_in_lab", "is_gone"),
+    [
+        (HealthSeverity.INFO, "no-reserve", False),
+        (HealthSeverity.INFO, "vm-too-large:sql01", False),
+        (HealthSeverity.WARNING, "node:hv2", False),
+        (HealthSeverity.WARNING, "node-needed:hv2", False),
+        (HealthSeverity.INFO, "no-witness", True),
+        (HealthSeverity.CRITICAL, "node:hv2", True),
+    ],
+)
+def test_finding_that_a_worse_one_has_replaced_is_not_gone(
+    tmp_path: Path, severity: HealthSeverity, key_in_lab: str, is_gone: bool
+) -> None:
+    lab = Cluster(replace(barely_read_record(tmp_path), readings=Readings()))
+    real = HealthFinding("overload:memory", severity, "", "", (), HealthFix(""))
+    in_lab = replace(real, key=key_in_lab, severity=HealthSeverity.CRITICAL)
+    assert bool(only_in_lab(lab, [in_lab], [real])) == is_gone
