@@ -356,6 +356,7 @@ class OptionalSetting(enum.Enum):
     GPUS = "GPUs"
     PRIORITY = "priority"
     PREFERRED_OWNERS = "preferred owners"
+    ANTI_AFFINITY_CLASSES = "anti-affinity classes"
     MAXIMUM_FAILURES = "maximum failures"
     FAILBACK = "failback"
     ISOLATION_WAIT = "wait for an isolated node"

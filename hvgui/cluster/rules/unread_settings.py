@@ -28,6 +28,7 @@ Fact = Topic | OptionalSetting | Input | str
 _IS_CHANGED_IN_VM: dict[OptionalSetting, Callable[[VirtualMachine], bool]] = {
     OptionalSetting.PRIORITY: lambda vm: vm.priority is not Priority.MEDIUM,
     OptionalSetting.PREFERRED_OWNERS: lambda vm: bool(vm.preferred_owners),
+    OptionalSetting.ANTI_AFFINITY_CLASSES: lambda vm: bool(vm.anti_affinity),
     OptionalSetting.MAXIMUM_FAILURES: lambda vm: vm.failover.most_failures is not None,
     OptionalSetting.FAILBACK: lambda vm: vm.failover.failback is not Failback.PREVENT,
     OptionalSetting.ISOLATION_WAIT: lambda vm: bool(vm.resiliency_seconds),

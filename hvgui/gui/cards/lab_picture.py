@@ -246,10 +246,12 @@ class PictureMaker:
         offer = self.offers.get(Ref(Kind.VOLUME, volume.id)) if self.offers else None
         record, card = self._volumes.get(volume.id, (None, None))
         if card is None or record is not volume or (card.note, card.offer) != (note, offer):
-            share = round(volume.used_bytes / max(1, volume.size_bytes), 3)
-            is_known = is_use_known(self._view.cluster, volume)
-            use = part_of(volume.used_bytes, volume.size_bytes) if is_known else tr("Not read")
-            card = VolumeCard(volume.id, volume.name, share, use, note, tone, fullness_tone(volume), offer)
+            if is_use_known(self._view.cluster, volume):
+                share = round(volume.used_bytes / max(1, volume.size_bytes), 3)
+                use = part_of(volume.used_bytes, volume.size_bytes)
+                card = VolumeCard(volume.id, volume.name, share, use, note, tone, fullness_tone(volume), offer)
+            else:
+                card = VolumeCard(volume.id, volume.name, None, tr("Not read"), note, tone, offer=offer)
             self._volumes[volume.id] = volume, card
         return card
 

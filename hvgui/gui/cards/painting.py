@@ -294,26 +294,29 @@ def _paint_volume(painter: QPainter, volume: VolumeCard, rect: QRectF, inks: Car
     row.translate(0, inks.line + 3)
     write(painter, row, below, below_font, inks.tone(below_tone), RIGHT)
     bar = QRectF(row.left(), round(row.center().y()) - 3, row.width() - text_width(below_font, below) - 10, 6)
-    if bar.width() > bar.height():
+    if bar.width() > bar.height() and volume.used_share is not None:
         _paint_bar(painter, bar, volume.used_share, volume.use_tone or "accent", inks)
 
 
 def _paint_gauge(painter: QPainter, volume: VolumeCard, rect: QRectF, inks: CardStyle) -> None:
     """Paint a volume as a small gauge that fills from the bottom, with its name if that fits."""
     edge = _volume_edge(volume)
+    free_share = 1 - min(1.0, volume.used_share or 0.0)
     if rect.width() < _NARROW_GAUGE:
         painter.fillRect(rect, inks.tone(edge) if edge else inks.grounds["muted"])
-        level = rect.adjusted(0, round(rect.height() * (1 - min(1.0, volume.used_share))), 0, 0)
+        level = rect.adjusted(0, round(rect.height() * free_share), 0, 0)
         tone = edge or volume.use_tone
         painter.fillRect(level, inks.tone(tone) if tone else inks.squares[2])
         return
     box(painter, rect, 3, inks.card, inks.tone(edge) if edge else inks.border, 2 if edge else 1)
     inner = rect.adjusted(2, 2, -2, -2)
-    level = inner.adjusted(0, round(inner.height() * (1 - min(1.0, volume.used_share))), 0, 0)
+    level = inner.adjusted(0, round(inner.height() * free_share), 0, 0)
     has_name = text_width(inks.tiny, volume.name) <= inner.width()
     color = inks.tone(volume.use_tone) if volume.use_tone else inks.shades[2]
     box(painter, level, 1, faded(color, 0.45) if has_name else color)
-    if has_name:
+    if volume.used_share is None and not volume.tone:
+        write(painter, inner, "?", inks.bold, inks.muted, CENTER)
+    elif has_name:
         write(painter, inner, volume.name, inks.tiny, inks.text, CENTER)
     elif volume.tone:
         write(painter, inner, "!", inks.bold, inks.text, CENTER)

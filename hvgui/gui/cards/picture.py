@@ -72,7 +72,8 @@ class VolumeCard(msgspec.Struct, frozen=True, gc=False):
 
     volume: int
     name: str
-    used_share: float
+    used_share: float | None
+    """None: it wasn't read."""
     use: str
     """`6.2 of 10 TB`."""
     note: str = ""

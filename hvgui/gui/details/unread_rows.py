@@ -34,6 +34,7 @@ FACTS_OF_ROWS: dict[Kind, dict[str, Fact]] = {
         "Preferred owners": OptionalSetting.PREFERRED_OWNERS,
         "Maximum failures": OptionalSetting.MAXIMUM_FAILURES,
         "Failback": OptionalSetting.FAILBACK,
+        "Anti-affinity": OptionalSetting.ANTI_AFFINITY_CLASSES,
         "Waits for an isolated node": OptionalSetting.ISOLATION_WAIT,
         "Waits for storage": OptionalSetting.STORAGE_WAIT,
         "Resource control": OptionalSetting.RESOURCE_CONTROL,

@@ -6,15 +6,22 @@ import numpy as np
 import pytest
 
 from barely_read import GB, barely_read, barely_read_record
+from hvgui.cluster.cluster import Cluster
 from hvgui.gui.cards.view import CardsView
+from hvgui.gui.features.nodes.add_node_form import NewServerForm
+from hvgui.gui.features.overview.small_graphs import SmallGraphs
+from hvgui.gui.features.storage.move_storage.picture import MovePicture
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
+from hvgui.gui.features.vms.import_vm.identity_table import identity_column
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.model.labels.storage import disk_text
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from lockstep import PATIENCE_SECONDS
-from user_actions import answer_text, main_button, run_command, select_object, visible_widget
+from user_actions import answer_text, label_text, main_button, run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
 
@@ -130,6 +137,53 @@ def test_apply_says_that_the_lost_changes_were_not_read(qtbot, furnished, tmp_pa
     graph = _opened(app, ref, "vm.revert").graph
     qtbot.waitUntil(lambda: "wasn't read" in graph.note.text())
     assert bool(graph.chart.curves[0].edges) == is_age_known
+
+
+def test_overview_and_add_node_show_no_assumed_size_as_a_fact(qtbot, furnished, tmp_path):
+    inventory = barely_read()
+    del inventory["hosts"][2]["VMHost"]["MemoryCapacity"]
+    del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"]["FreeSpace"]
+    app = furnished(barely_read_record(tmp_path, inventory))
+    _skip_minutes(qtbot, app, 1)
+    select_object(app, Ref(Kind.CLUSTER))
+    cards = visible_widget(app, CardsView)
+    qtbot.waitUntil(lambda: [card.used_share for card, _ in cards.placed.volumes] == [0.5, None])
+    memory = visible_widget(app, SmallGraphs).graphs[1]
+    qtbot.waitUntil(lambda: memory.figure.endswith("GB"))
+    assert " of " not in memory.figure
+    dialog = _opened(app, Ref(Kind.CLUSTER), "cluster.add-node")
+    form = visible_widget(app, NewServerForm)
+    for node, is_assumed in ((2, True), (0, False)):
+        form.like.value = node
+        form.recheck()
+        assert ("wasn't read" in label_text(dialog, "server in words")) == is_assumed
+
+
+def test_disk_and_import_say_what_was_not_read(tmp_path):
+    cluster = Cluster(barely_read_record(tmp_path))
+    vm = next(iter(cluster.vms.values()))
+    assert disk_text(cluster, vm.owner, vm.disks[0]) == ("Not read", "muted")
+    assert identity_column(vm, is_original=True).macs == "Not read"
+
+
+def test_move_storage_counts_no_file_of_its_vm_for_other_vms(qtbot, furnished, tmp_path):
+    inventory = barely_read()
+    del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"]["FreeSpace"]
+    disks = inventory["vms"][3]["HardDrives"]
+    disks.append(disks[0] | {"Path": r"D:\VMs\data.vhdx", "ControllerLocation": 1})
+    app = furnished(barely_read_record(tmp_path, inventory))
+    dialog = _opened(app, _vm_ref(app, "FILE01"), "vm.move-storage")
+    qtbot.waitUntil(main_button(dialog).isEnabled)
+
+    def other_bytes():
+        dialog.redraw()
+        parts = dialog.findChild(MovePicture).bars[0].picture.parts
+        return [part.size_bytes for part in parts if part.kind in (SpacePartKind.GATHERED, SpacePartKind.NO_VM)]
+
+    assert other_bytes() == [548 * GB]
+    main_button(dialog).click()
+    qtbot.waitUntil(lambda: "Current speed" in dialog.job.answer().outcome)
+    assert other_bytes() == [548 * GB]
 
 
 def _skip_minutes(qtbot, app, minutes):

@@ -68,6 +68,7 @@ OPTIONAL_PROPERTIES = {
     OptionalSetting.GPUS: ("hosts.PartitionableGpus", "hosts.DismountedDevices", "hosts.Gpus"),
     OptionalSetting.PRIORITY: ("groups.Priority",),
     OptionalSetting.PREFERRED_OWNERS: ("groups.PreferredOwners",),
+    OptionalSetting.ANTI_AFFINITY_CLASSES: ("groups.AntiAffinityClassNames",),
     OptionalSetting.MAXIMUM_FAILURES: ("groups.FailoverThreshold",),
     OptionalSetting.FAILBACK: ("groups.AutoFailbackType",),
     OptionalSetting.ISOLATION_WAIT: ("groups.ResiliencyPeriod",),

@@ -9,10 +9,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationFinding, ValidationReport, Verdict
+from hvgui.cluster.rules.gaps import is_memory_unread
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_rate
@@ -112,13 +114,16 @@ class NewServerForm(FormPage):
         return replace(server, links=tuple(links), paths=(*paths, *self._pool_paths))
 
     @property
+    def _node(self) -> Node | None:
+        return self._cluster.nodes.get(self.like.value) if self.like.value is not None else None
+
+    @property
     def _template(self) -> Processor:
-        node = self._cluster.nodes.get(self.like.value) if self.like.value is not None else None
-        return Processor() if node is None else node.processor
+        return Processor() if self._node is None else self._node.processor
 
     def _copy_template(self) -> None:
         """Restore the hardware of the selected node."""
-        node = self._cluster.nodes.get(self.like.value) if self.like.value is not None else None
+        node = self._node
         if node is None:
             return
         as_it_is = Choice(_AS_IT_IS, tr("Same as {node}: {model}", node=node.name, model=node.processor.model))
@@ -142,7 +147,11 @@ class NewServerForm(FormPage):
         model = PROCESSOR_MODELS.get(self.processor.value)
         processor = self._template if model is None else model.processor()
         logical = self.sockets.value * processor.cores_per_socket * processor.threads_per_core
-        return server_text(logical, int(self.memory.value), slat=processor.slat)
+        words = server_text(logical, int(self.memory.value), slat=processor.slat)
+        node = self._node
+        if node is not None and self.memory.value == node.memory_bytes and is_memory_unread(self._cluster, node.id):
+            return tr("This size is assumed: the memory of {node} wasn't read. {rest}", node=node.name, rest=words)
+        return words
 
 
 def _cable(name: str, title: str, speed: float | None, about: str, *, own_speed: str = "") -> Cable:

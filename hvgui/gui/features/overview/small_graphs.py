@@ -15,6 +15,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.gaps import is_memory_unread
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.cards.card_style import CardStyle
@@ -151,6 +152,7 @@ class SmallGraphs(QWidget):
         if len(answering) < len(up):
             covered = tr("{count} of {all}", count=len(answering), all=len(up))
         memory_bytes = sum(node.memory_bytes for node in answering)
+        is_memory_read = not any(is_memory_unread(self._view.cluster, node.id) for node in answering)
         for graph, total in zip(self.graphs, (Total.CPU, Total.MEMORY, third, Total.STORAGE), strict=True):
             times, values = self.totals.series(total, end - span)
             is_in_span = times >= end - span
@@ -162,7 +164,7 @@ class SmallGraphs(QWidget):
             top = 1.25 * highest
             if total is Total.CPU:
                 top = 1.0
-            elif total is Total.MEMORY and len(values):
+            elif total is Total.MEMORY and len(values) and is_memory_read:
                 if not covered:
                     figure = part_of(float(values[-1]), memory_bytes)
                 top = max(highest, memory_bytes)

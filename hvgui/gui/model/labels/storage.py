@@ -22,6 +22,7 @@ from hvgui.cluster.rules.storage_access import (
     volume_state,
 )
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_facts import was_access_read
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.labels.following import unless_unread
@@ -175,7 +176,11 @@ def disk_text(cluster: Cluster, owner: NodeId, disk: VirtualDisk) -> tuple[str, 
     is_unread = cluster.nodes[owner].unanswered_since_ns is not None
     if disk.volume is not None and is_volume_state_unread(cluster, disk.volume):
         is_unread = True
-    return unless_unread(access_text(disk_access(cluster, owner, disk)), is_unread=is_unread)
+    access = disk_access(cluster, owner, disk)
+    is_assumed = disk.volume is not None and not was_access_read(cluster, cluster.volumes[disk.volume])
+    if access is Access.DIRECT and is_assumed and not is_unread:
+        return tr("Not read"), "muted"
+    return unless_unread(access_text(access), is_unread=is_unread)
 
 
 def use_text(lun: Lun) -> str:

@@ -34,6 +34,7 @@ class FailoverPage(VmPage):
         OptionalSetting.PREFERRED_OWNERS,
         OptionalSetting.MAXIMUM_FAILURES,
         OptionalSetting.FAILBACK,
+        OptionalSetting.ANTI_AFFINITY_CLASSES,
         Topic.POSSIBLE_OWNERS,
     )
     topics = (Topic.ROLES,)

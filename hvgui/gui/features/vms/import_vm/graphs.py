@@ -117,7 +117,7 @@ class ImportGraphs(QWidget):
         if job.records:
             new = identity_column(job.records[row])
         if job.draft.plan.copies:
-            old = identity_column(job.draft.plan.copies[row].original)
+            old = identity_column(job.draft.plan.copies[row].original, is_original=True)
             if not job.backend.is_simulated:
                 new = as_hyper_v_chooses(old, new)
         elif job.origin is not None:

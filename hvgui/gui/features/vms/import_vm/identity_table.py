@@ -36,11 +36,11 @@ class Identity(NamedTuple):
     disks: str = _NONE
 
 
-def identity_column(vm: VirtualMachine | None) -> Identity:
+def identity_column(vm: VirtualMachine | None, *, is_original: bool = False) -> Identity:
     """Return the values of a VM, or dashes."""
     if vm is None:
         return Identity()
-    macs = ", ".join(adapter.mac for adapter in vm.adapters if adapter.mac)
+    macs = ", ".join(adapter.mac or tr("Not read") for adapter in vm.adapters if adapter.mac or is_original)
     sid = _NONE
     if has_sid(vm):
         sid = sid_of(vm)
@@ -50,7 +50,7 @@ def identity_column(vm: VirtualMachine | None) -> Identity:
 def origin_column(cluster: Cluster, origin: ImportOrigin) -> Identity:
     """Return the values of a task's original. Of an export or a deleted VM, only the name and the ID are kept."""
     if origin.vm is not None and origin.vm in cluster.vms:
-        return identity_column(cluster.vms[origin.vm])
+        return identity_column(cluster.vms[origin.vm], is_original=True)
     return Identity(origin.name or _NONE, origin.guid.lower() or _NONE)
 
 
