@@ -13,6 +13,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Operations, Task
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage_access import attached_again
+from hvgui.cluster.rules.switches import vms_without_network
 from hvgui.cluster.rules.versions import compatible_features, sees_common_processors
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -60,6 +61,7 @@ def new_world(record: ClusterRecord, seed: int = 0, *, shortcuts: bool = True, a
     )
     if shortcuts:
         world = with_shortcuts(world)
+    world.without_network = {vm: cluster.vms[vm].owner for vm in vms_without_network(cluster)}
     world.failed_vms = lost_vms.awaited_vms(world)
     if any(vm.starts_again for vm in vms):
         # A run that starts from a checkpoint of this moment places them too.

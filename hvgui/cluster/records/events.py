@@ -83,8 +83,8 @@ class EventReason(enum.Enum):
     """The end of a task: its VM has failed with it, on the node in the details."""
     VM_INTERRUPTED = "VM interrupted"
     """The end of a migration that wasn't live, or has lost connections. The details have its source and downtime."""
-    VMS_KEPT_NETWORK = "VMs kept network"
-    """`link-cut`, `network-partitioned`: it's known that no VM has lost its network."""
+    NETWORK_USE_KNOWN = "network use known"
+    """`link-cut`, `network-partitioned`: no VM has lost its network except those that the details name."""
 
 
 class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -107,12 +107,16 @@ class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_observed: bool = False
     """Whether hvgui has only seen it in the readings of a real cluster. What Windows has logged isn't known then."""
     vms: tuple[VmId, ...] = ()
-    """The VMs that were saved to make room or have lost their network, or the one that was renamed or deleted."""
+    """The VMs that were saved to make room, or the one that was renamed or deleted."""
     nodes: tuple[NodeId, ...] = ()
     """The server that was removed, or the node that `reason` refers to."""
     former_name: str = ""
     """The name of what was renamed, deleted or removed."""
     down_seconds: float = 0.0
+    disconnected: tuple[tuple[VmId, NodeId], ...] = ()
+    """The VMs that begin to run on a node without one of their networks. Any event can have them."""
+    reconnected: tuple[tuple[VmId, NodeId], ...] = ()
+    """The VMs for which that is over, with their nodes."""
 
 
 NO_DETAILS = EventDetails()

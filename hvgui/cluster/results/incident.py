@@ -110,6 +110,8 @@ class SpanState(enum.Enum):
     REDIRECTED = "redirected"
     MOVING = "moving"
     """A node is drained, or a VM is migrated."""
+    NO_NETWORK = "no-network"
+    """A VM runs, but clients can't reach it."""
     UNKNOWN = "unknown"
     """For example unmonitored, which is neither running nor down."""
 
@@ -196,6 +198,16 @@ class VmOutage(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     priority: Priority | None = None
     vm: VmId | None = None
 
+    @property
+    def is_loss_of_network(self) -> bool:
+        """Return whether it ran without its network in the end, or still does."""
+        return bool(self.spans) and self.spans[-1].state is SpanState.NO_NETWORK
+
+    @property
+    def is_lasting(self) -> bool:
+        """Return whether clients still wait for it."""
+        return self.recovery is VmRecovery.WAITING
+
 
 class EvidenceSource(enum.Enum):
     """Where a piece of evidence comes from."""
@@ -280,8 +292,8 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """The roles of a lost node that aren't VMs."""
     has_all_vms: bool = True
     """False: the evidence doesn't tell whether further VMs were interrupted."""
-    without_network: tuple[str, ...] | None = ()
-    """The names of the VMs that aren't in `vms` because they kept running, but lost their network. None: unknown."""
+    without_network: tuple[VmOutage, ...] | None = ()
+    """The VMs that ran without their network, until they had it back or stopped (`LEFT_OFF`). None: unknown."""
     lost_quorum: bool = False
     stopped_seconds: float | None = None
     """For how long no node was in the cluster, if that is known."""
@@ -317,9 +329,18 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return self.ended_ns
 
     @property
+    def network_losses(self) -> tuple[VmOutage, ...]:
+        """Return those of `without_network` that didn't end with a stop, of which `vms` tells."""
+        if not self.without_network:
+            return ()
+        stopped = {vm.vm for vm in self.vms}
+        losses = self.without_network
+        return tuple(loss for loss in losses if loss.recovery is not VmRecovery.LEFT_OFF or loss.vm not in stopped)
+
+    @property
     def lists_every_interruption(self) -> bool:
         """Return whether it's known that clients could reach all VMs except those in `vms`."""
-        return self.has_all_vms and self.without_network == ()
+        return self.has_all_vms and self.without_network is not None and not self.network_losses
 
     @property
     def has_vm_stops(self) -> bool:

@@ -91,6 +91,7 @@ _SPANS = {
     SpanState.QUARANTINED: "Quarantined",
     SpanState.REDIRECTED: "Redirected",
     SpanState.MOVING: "Moving",
+    SpanState.NO_NETWORK: "No network",
     SpanState.UNKNOWN: "Unknown",
 }
 _POOR_ENDINGS = {
@@ -179,7 +180,7 @@ def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
 def incident_rating(incident: IncidentAccount) -> Rating:
     """Return how serious an incident is. It's only good if it's known that no VM was interrupted."""
     if incident.kind is IncidentKind.OUTAGE:
-        if incident.lost_quorum or any(map(_has_stopped, incident.vms)):
+        if incident.lost_quorum or _still_without_network(incident) or any(map(_has_stopped, incident.vms)):
             return Rating.BAD
         if incident.roles or (incident.is_only_of_roles and incident.ended_ns is None):
             return Rating.BAD
@@ -472,6 +473,15 @@ def role_sentence(role: VmOutage) -> str:
 
 def effect_line(incident: IncidentAccount) -> str:
     """Return the worst that became of the VMs, in a few words: `16 VMs down for 5 to 7 min`."""
+    lasting = _still_without_network(incident)
+    if lasting and not _with_recovery(incident, VmRecovery.WAITING):
+        return _has_no_network(lasting)
+    if incident.network_losses and not incident.vms:
+        return _had_no_network(incident.network_losses)
+    return _line_on_stops(incident)
+
+
+def _line_on_stops(incident: IncidentAccount) -> str:
     if not incident.vms:
         if incident.roles:
             return f"{_count(len(incident.roles), 'role')} offline for {down_text(incident.roles)}"
@@ -493,9 +503,11 @@ def effect_line(incident: IncidentAccount) -> str:
 
 def effect_text(incident: IncidentAccount) -> str:
     """Return what became of the VMs, in sentences with the worst first."""
-    if not incident.vms:
+    if not incident.vms and not incident.network_losses:
         return f"{_effect_without_vms(incident)}."
     sentences = []
+    if lasting := _still_without_network(incident):
+        sentences.append(f"{_has_no_network(lasting)}.")
     if waiting := _with_recovery(incident, VmRecovery.WAITING):
         verb = plural(len(waiting), "is", "are")
         sentences.append(f"{_subject(incident, waiting)} {verb} {_present_state(waiting)}.")
@@ -506,8 +518,8 @@ def effect_text(incident: IncidentAccount) -> str:
         sentences.append(_back_sentence(incident, back))
     if unknown := _with_recovery(incident, VmRecovery.UNKNOWN):
         sentences.append(f"It isn't known what became of {_name_or_count(unknown)}.")
-    if lost_network := _lost_network_text(incident):
-        sentences.append(f"{lost_network}.")
+    if over := [loss for loss in incident.network_losses if not loss.is_lasting]:
+        sentences.append(f"{_had_no_network(over)}.")
     if not incident.has_all_vms:
         sentences.append("More VMs may have been interrupted.")
     return _joined(*sentences)
@@ -516,13 +528,14 @@ def effect_text(incident: IncidentAccount) -> str:
 def vm_line(vm: VmOutage) -> str:
     """Return what became of a VM, without its name: `On HOST1 after 5 min`."""
     if vm.recovery is VmRecovery.WAITING:
-        return _present_state([vm]).capitalize()
+        return "No network" if vm.is_loss_of_network else _present_state([vm]).capitalize()
     if vm.recovery is VmRecovery.LEFT_OFF:
         return "Not restarted"
     if vm.recovery is VmRecovery.UNKNOWN:
         return "Unknown"
     if vm.recovery is VmRecovery.RESUMED and vm.came_back_on in ("", vm.ran_on):
-        return f"Resumed after {down_text([vm])}"
+        came_back = "Connected" if vm.is_loss_of_network else "Resumed"
+        return f"{came_back} after {down_text([vm])}"
     if vm.came_back_on:
         return f"On {vm.came_back_on} after {down_text([vm])}"
     return f"Restarted after {down_text([vm])}"
@@ -530,6 +543,8 @@ def vm_line(vm: VmOutage) -> str:
 
 def vm_sentence(vm: VmOutage) -> str:
     """Return what became of a VM: `SQL01 restarted on HOST1 after 5 min.`"""
+    if vm.is_loss_of_network:
+        return f"{_has_no_network([vm]) if vm.is_lasting else _had_no_network([vm])}."
     if vm.recovery is VmRecovery.WAITING:
         return f"{vm.name} is {_present_state([vm])}."
     if vm.recovery is VmRecovery.LEFT_OFF:
@@ -609,7 +624,7 @@ def _effect_without_vms(incident: IncidentAccount) -> str:
     if incident.ending is WorkEnding.INTERRUPTED:
         return "The node left the cluster meanwhile"
     if not incident.lists_every_interruption:
-        return _lost_network_text(incident) or "It isn't known whether VMs were interrupted"
+        return "It isn't known whether VMs were interrupted"
     if incident.ended_ns is None:
         return "No VM has been interrupted so far"
     if incident.kind is IncidentKind.MAINTENANCE:
@@ -617,18 +632,24 @@ def _effect_without_vms(incident: IncidentAccount) -> str:
     return "No VM was interrupted"
 
 
-def _lost_network_text(incident: IncidentAccount) -> str:
-    names = incident.without_network
-    if not names:
-        return ""
-    return f"{list_names(names)} lost {plural(len(names), 'its', 'their')} network"
+def _still_without_network(incident: IncidentAccount) -> list[VmOutage]:
+    return [loss for loss in incident.without_network or () if loss.is_lasting]
+
+
+def _has_no_network(losses: Sequence[VmOutage]) -> str:
+    names = sorted({loss.name for loss in losses})
+    return f"{list_names(names)} {plural(len(names), 'has', 'have')} no network"
+
+
+def _had_no_network(losses: Sequence[VmOutage]) -> str:
+    return f"{list_names(sorted({loss.name for loss in losses}))} had no network for {down_text(losses)}"
 
 
 def _back_sentence(incident: IncidentAccount, back: Sequence[VmOutage]) -> str:
     if len(back) == 1:
         return vm_sentence(back[0])
     were_down = f"{_subject(incident, back)} were {_past_state(back)} for {down_text(back)}"
-    if incident.has_all_vms and len(back) == len(incident.vms):
+    if incident.has_all_vms and len(back) == len(incident.vms) and not _still_without_network(incident):
         return f"{were_down}, and all run again."
     return f"{were_down}, and run again."
 
@@ -699,9 +720,9 @@ def _work_title(incident: IncidentAccount) -> str:
 
 
 def _work_rating(incident: IncidentAccount) -> Rating:
-    if incident.ending is WorkEnding.FAILED:
+    if incident.ending is WorkEnding.FAILED or _still_without_network(incident):
         return Rating.BAD
-    if incident.vms or incident.ending in (WorkEnding.CANCELLED, WorkEnding.INTERRUPTED):
+    if incident.vms or incident.network_losses or incident.ending in (WorkEnding.CANCELLED, WorkEnding.INTERRUPTED):
         return Rating.WARNING
     if incident.ending is WorkEnding.UNKNOWN or not incident.has_all_vms:
         return Rating.UNKNOWN

@@ -189,11 +189,7 @@ class NetworkOutages:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._down = {key for key, link in cluster.links.items() if not link.up}
-        self._lost = set(self._down)
-        for network in (network for network in cluster.networks.values() if network.partition):
-            side = _side_of_clients(cluster, network)
-            self._lost.update((node, network.id) for node in cluster.nodes if network.group_of(node) != side)
+        self._down, self._lost = _down_and_lost_links(cluster)
         self._unbound = unbound_switches(cluster)
         self.nodes = sorted({node for node, _ in (*self._lost, *self._unbound)})
 
@@ -232,6 +228,17 @@ def vms_without_network(cluster: Cluster) -> list[VmId]:
     outages = NetworkOutages(cluster)
     vms = (cluster.vms[vm] for node in outages.nodes for vm in sorted(cluster.vms_on(node)))
     return [vm.id for vm in vms if vm.is_running and outages.network(vm, vm.owner)]
+
+
+@remembered
+def _down_and_lost_links(cluster: Cluster) -> tuple[set[LinkKey], set[LinkKey]]:
+    """Return the links that are down, and all that don't lead to the clients."""
+    down = {key for key, link in cluster.links.items() if not link.up}
+    lost = set(down)
+    for network in (network for network in cluster.networks.values() if network.partition):
+        side = _side_of_clients(cluster, network)
+        lost.update((node, network.id) for node in cluster.nodes if network.group_of(node) != side)
+    return down, lost
 
 
 def _side_of_clients(cluster: Cluster, network: Network) -> int:

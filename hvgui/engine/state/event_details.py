@@ -22,9 +22,8 @@ from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.storage_access import disk_access
-from hvgui.cluster.rules.switches import vms_without_network
 from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
 from hvgui.requests.core.request import Request
 
 _VM_NETWORK_TOPICS = (Topic.NODE, Topic.VMS, Topic.VM_STATES, Topic.VM_ADAPTERS, Topic.SWITCHES, Topic.NETWORKS)
@@ -67,14 +66,11 @@ def about_networks(*networks: NetworkId | None) -> EventDetails:
     return EventDetails(networks=tuple(network for network in networks if network is not None))
 
 
-def about_network_failure(cluster: Cluster, details: EventDetails, lost_before: Sequence[VmId]) -> EventDetails:
-    """Return the details of a failed link or a partition, with the VMs that it has left without their network."""
-    earlier = set(lost_before)
-    if vms := tuple(vm for vm in vms_without_network(cluster) if vm not in earlier):
-        return replace(details, vms=vms)
+def about_network_failure(cluster: Cluster, details: EventDetails) -> EventDetails:
+    """Return the details of a failed link or a partition, with whether it's known which VMs use the network."""
     if any(gap.topic in _VM_NETWORK_TOPICS for gap in doubts(cluster, Question.FAILOVER)):
         return details
-    return replace(details, reason=EventReason.VMS_KEPT_NETWORK)
+    return replace(details, reason=EventReason.NETWORK_USE_KNOWN)
 
 
 def about_switches(network: NetworkId | None, *names: str) -> EventDetails:

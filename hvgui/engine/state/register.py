@@ -115,6 +115,7 @@ def remove_vm(world: World, vm: VmId) -> None:
     update_memory_file(world, world.cluster.vms[vm], None)
     world.uncounted_bytes.pop(vm, None)
     world.macs_from.pop(vm, None)
+    world.without_network.pop(vm, None)
     _recheck_witness(world, world.cluster.vms[vm], None)
     for undelivered in world.undelivered_events:
         if isinstance(undelivered, Task) and undelivered.vm == vm:

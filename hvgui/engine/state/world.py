@@ -22,6 +22,7 @@ from hvgui.engine.state.guests import Guests
 from hvgui.engine.state.in_progress import Drain, DrainKind, Recovery, Return, Shutdown, Stream
 from hvgui.engine.state.load_columns import LoadColumns
 from hvgui.engine.state.memory_columns import MemoryColumns
+from hvgui.engine.state.network_changes import with_network_changes
 from hvgui.engine.state.pending import PendingWork
 from hvgui.engine.state.procedure import Procedure
 from hvgui.requests.checks.migration_checks import free_places
@@ -64,6 +65,8 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     """Finished migrations whose stream is still stalled."""
     macs_from: dict[VmId, NodeId] = {}
     """VMs that have moved since they started, with the node on which they started."""
+    without_network: dict[VmId, NodeId | None] = {}
+    """VMs that are known to lack a network, with the node on which they run. None: they have stopped since."""
 
     # Nodes: `cluster_service.heartbeats`, `membership` and `joining`
 
@@ -275,6 +278,7 @@ class World(PlainState, kw_only=True, eq=False):
     ) -> None:
         """Report an event at the present moment. `details` has the other objects that the message names."""
         self.last_event += 1
+        details = with_network_changes(self.cluster, self.without_network, details, vm)
         event = Event(self.last_event, self.now_ns, level, code, message, vm, node, task, details)
         self.undelivered_events.append(event)
 

@@ -52,6 +52,7 @@ class _StateLook(NamedTuple):
 _LOOKS = {
     None: _StateLook("up", "good"),
     SpanState.DOWN: _StateLook("down", "bad"),
+    SpanState.NO_NETWORK: _StateLook("down", "bad"),
     SpanState.STARTING: _StateLook("starting", "accent"),
     SpanState.PAUSED: _StateLook("waiting", "warning"),
     SpanState.ISOLATED: _StateLook("waiting", "warning"),

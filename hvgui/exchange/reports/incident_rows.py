@@ -174,6 +174,28 @@ def _unknown_vms_row(account: IncidentAccount) -> IncidentRow:
     return IncidentRow("unknown vms", title, tip, spans, is_up_otherwise=False)
 
 
+def _with_network_losses(account: IncidentAccount) -> list[VmOutage]:
+    """Return the interrupted VMs. The time without a network is in the same record as a VM's stops."""
+    vms = list(account.vms)
+    positions = {vm.vm: position for position, vm in enumerate(vms)}
+    for loss in account.without_network or ():
+        position = positions.setdefault(loss.vm, len(vms))
+        if position == len(vms):
+            vms.append(loss)
+        else:
+            vms[position] = _joined(vms[position], loss)
+    return vms
+
+
+def _joined(one: VmOutage, other: VmOutage) -> VmOutage:
+    """Return two records of a VM as one, with the outcome of the later."""
+    earlier, later = sorted((other, one), key=lambda vm: vm.spans[-1].began_ns)
+    spans = tuple(sorted((*earlier.spans, *later.spans), key=lambda span: span.began_ns))
+    if later.is_loss_of_network and later.down_seconds is not None:
+        return replace(later, spans=spans, down_seconds=later.down_seconds + (earlier.down_seconds or 0.0))
+    return replace(later, spans=spans)
+
+
 class _VmRows:
     """Makes the rows of an incident's VMs: the most important ones singly, and the others in groups."""
 
@@ -183,7 +205,7 @@ class _VmRows:
         self._forecast = forecast
 
     def rows(self) -> Iterator[IncidentRow]:
-        vms = by_priority(self._account.vms)
+        vms = by_priority(_with_network_losses(self._account))
         if len(vms) <= _MAX_UNGROUPED:
             yield from map(self._vm_row, vms)
             return
@@ -202,7 +224,8 @@ class _VmRows:
             first_state = vm.spans[0].state if vm.spans else None
             course = self._forecast_of(vm)
             is_expected_back = course is not None and bool(course.node)
-            fate = (vm.recovery, first_state, vm.down_seconds is None, course is None, is_expected_back)
+            kind = (vm.recovery, first_state, vm.is_loss_of_network)
+            fate = (*kind, vm.down_seconds is None, course is None, is_expected_back)
             alike.setdefault((_priority(vm), *fate), []).append(vm)
         for shared_traits, members in alike.items():
             groups = [group for wave in self._waves(members) for group in _by_downtime(wave)]

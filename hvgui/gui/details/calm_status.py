@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.switches import NetworkOutages, vms_without_network
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import format_percent
@@ -27,7 +28,7 @@ from hvgui.gui.model.labels.network import link_state
 from hvgui.gui.model.labels.pool_states import pool_text
 from hvgui.gui.model.labels.storage import lun_text
 from hvgui.gui.model.labels.vms import ref_name, vm_status
-from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, link_ref, vm_ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.tree_text import cell_icon, state_text, vms_tint
 from hvgui.gui.style.translate import counted, tr, vm_count_text
@@ -215,12 +216,19 @@ def _worst_first(tints: dict[Ref, str]) -> dict[Ref, str]:
 def _of_troubled(view: ClusterView, title: str, troubled: dict[Ref, str]) -> Status:
     """Return a status that lists these objects, with a button that shows the first."""
     findings = tuple(
-        Remark(Rating(tone), f"{ref_name(view.cluster, ref)}: {_state_of(view, ref)}.")
+        Remark(Rating(tone), f"{ref_name(view.cluster, ref)}: {_trouble_of(view, ref)}.")
         for ref, tone in islice(troubled.items(), _MAX_LISTED_TROUBLES)
     )
     worst = next(iter(troubled))
     show = StatusAction(tr("Show {name}", name=ref_name(view.cluster, worst)), SHOW_OBJECT, (worst,))
     return calm(title, tone=troubled[worst], actions=(show,), findings=findings)
+
+
+def _trouble_of(view: ClusterView, ref: Ref) -> str:
+    vm = view.cluster.vms[ref.vm] if ref.kind is Kind.VM else None
+    if vm is not None and vm.is_running and NetworkOutages(view.cluster).network(vm, vm.owner):
+        return tr("No network")
+    return _state_of(view, ref)
 
 
 def _of_events(view: ClusterView) -> Status:
@@ -229,9 +237,10 @@ def _of_events(view: ClusterView) -> Status:
     tints = {node: cell_icon(view, node)[1] for node in _members(view, Ref(Kind.NODES))}
     for kind in (Kind.VOLUMES, Kind.STORAGE, Kind.NETWORKS):
         tints |= {member: "bad" for member in _members(view, Ref(kind)) if cell_icon(view, member)[1] == "bad"}
+    tints |= {link_ref(*key): "warning" for key, link in cluster.links.items() if not link.up}
     if any(view.states[state] for state in _FAILED_STATES):
         tints = {vm_ref(vm.id): "bad" for vm in cluster.vms.values() if vm.state in _FAILED_STATES} | tints
-    troubled = _worst_first(tints)
+    troubled = _worst_first({vm_ref(vm): "bad" for vm in vms_without_network(cluster)} | tints)
     if not troubled:
         return calm(tr("No failure or maintenance is known to be in progress."))
     status = _of_troubled(view, tr("{count} objects need attention", count=f"{len(troubled):,}"), troubled)

@@ -54,7 +54,7 @@ class IncidentChartView(SpotChart):
 
     def show_forecast(self, forecast: RecoveryForecast) -> None:
         """Continue the bars that last with dashed ones."""
-        if forecast is not self._forecast:
+        if forecast != self._forecast:
             self._forecast = forecast
             self._select_rows()
 

@@ -21,7 +21,6 @@ from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, Silent, World
-from hvgui.lab.failures.network_losses import NETWORK_CODES, NetworkLosses
 from hvgui.lab.failures.rest import MAX_SECONDS, run_to_rest
 from hvgui.lab.incidents.from_events import account_of_events
 from hvgui.requests.checks.pool_checks import volume_names
@@ -46,13 +45,11 @@ def try_failure(
     should_stop: Callable[[], bool] = lambda: False,
     max_seconds: float = MAX_SECONDS,
     min_seconds: float = 0.0,
-    losses: NetworkLosses | None = None,
 ) -> FailureTrial:
     """Return what the requests do if they are made at once. The simulation isn't changed.
 
     `should_stop` is called between steps. It may sleep, raise an exception, or end the trial early.
     `min_seconds` pass even if the cluster rests meanwhile, such as until a planned repair.
-    `losses` gets the VMs that lose their network.
     """
     copy = undisturbed_copy(world)
     recorder = Recorder()
@@ -61,41 +58,8 @@ def try_failure(
         answer = run.apply(copy, request, recorder)
         if not answer.accepted:
             return FailureTrial(world, copy, recorder, answer, is_at_rest=False)
-    if losses is None:
-        is_at_rest = run_to_rest(copy, recorder, should_stop, max_seconds, min_seconds)
-    else:
-        watch = _NetworkWatch(copy, recorder, losses, should_stop)
-        watch.look()
-        is_at_rest = run_to_rest(copy, recorder, watch.after_step, max_seconds, min_seconds)
-        watch.look()
+    is_at_rest = run_to_rest(copy, recorder, should_stop, max_seconds, min_seconds)
     return FailureTrial(world, copy, recorder, answer, is_at_rest=is_at_rest)
-
-
-class _NetworkWatch:
-    """Looks for VMs without a network whenever a network has changed. At every step, that would take too long."""
-
-    def __init__(
-        self, world: World, recorder: Recorder, losses: NetworkLosses, should_stop: Callable[[], bool]
-    ) -> None:
-        self._world = world
-        self._recorder = recorder
-        self._losses = losses
-        self._should_stop = should_stop
-        self._event_count = 0
-        self._task_count = 0
-
-    def look(self) -> None:
-        events = self._recorder.events[self._event_count :]
-        tasks = self._recorder.tasks[self._task_count :]
-        self._task_count += len(tasks)
-        self._losses.note(self._world.cluster, self._world.now_ns, events, tasks)
-
-    def after_step(self) -> bool:
-        events = self._recorder.events[self._event_count :]
-        if any(event.code in NETWORK_CODES for event in events):
-            self.look()
-        self._event_count += len(events)
-        return self._should_stop()
 
 
 def incidents_in(world: World, recorder: Recorder) -> tuple[IncidentAccount, ...]:

@@ -389,7 +389,8 @@ def _needed_events(connection: sqlite3.Connection, line: Line, before_serial: in
     for segment in line:
         rows = connection.execute(
             f"{SELECT_EVENTS} WHERE branch = ? AND time_ns <= ? AND serial < ? AND serial >= ?"
-            f" AND (code IN ({placeholders}) OR instr(details, '\"reason\"')) ORDER BY serial DESC",
+            f" AND (code IN ({placeholders}) OR instr(details, '\"reason\"')"
+            " OR instr(details, '\"disconnected\"') OR instr(details, '\"reconnected\"')) ORDER BY serial DESC",
             (segment.branch, segment.until_ns, before_serial, from_serial, *NEEDED_CODES),
         )
         with contextlib.closing(rows):

@@ -12,6 +12,7 @@ from hvgui.cluster.records.nodes import DrainState, Node
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import SpanState, StateSpan
 from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run
@@ -68,9 +69,10 @@ def _last_planned_repair_ns(world: World) -> int:
 
 
 def _stays_down(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM has no node to start on. Any other may only be waiting for its automatic start."""
-    if _vm_state(cluster, vm) is not SpanState.DOWN:
-        return False
+    """Return whether a VM lacks its network or a node to start on. Any other may only await its automatic start."""
+    state = _vm_state(cluster, vm)
+    if state is not SpanState.DOWN:
+        return state is SpanState.NO_NETWORK
     return bool(vm.pending) or not cluster.nodes[vm.owner].has_power
 
 
@@ -110,5 +112,5 @@ def _vm_state(cluster: Cluster, vm: VirtualMachine) -> SpanState | None:
     if vm.state is VmState.PAUSED_CRITICAL:
         return SpanState.PAUSED
     if vm.state is VmState.RUNNING:
-        return None
+        return SpanState.NO_NETWORK if NetworkOutages(cluster).network(vm, vm.owner) else None
     return SpanState.DOWN

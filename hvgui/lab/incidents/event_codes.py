@@ -194,7 +194,7 @@ NEEDED_CODES = frozenset[str]().union(
     DRAIN_ENDINGS,
     PLAN_ENDINGS,
 )
-"""The codes of all events that incidents depend on. Besides these, only events that have a `reason` matter."""
+"""The codes of all events that incidents depend on, besides those with a `reason` or a change of a VM's network."""
 
 
 def left_out_mark(until_ns: int) -> Event:

@@ -34,6 +34,10 @@ class FailedParts:
         """Return whether a node has failed, and hasn't rejoined."""
         return node in self._nodes
 
+    def outage_of_network(self) -> Outage | None:
+        """Return the outage of the latest failure of a network that hasn't been repaired."""
+        return next((outage for outage, part in reversed(self._others) if part.cause is IncidentCause.NETWORK), None)
+
     def fail_node(self, outage: Outage, event: Event, cause: IncidentCause) -> None:
         """Note that a node has failed. That ends an earlier failure from which it hadn't come back."""
         if event.node in self._nodes:

@@ -83,6 +83,7 @@ class _EventAccountBuilder:
             ended_ns=None,
             vms=tuple(course.cached_account or self._vm_outage(vm, course) for vm, course in incident.vms.items()),
             has_all_vms=incident.has_all_vms,
+            without_network=self._without_network(incident),
             evidence=_evidence_of(incident),
         )
         if isinstance(incident, Outage):
@@ -113,23 +114,19 @@ class _EventAccountBuilder:
             ended_ns=ended_ns,
             parts=tuple(self._failed_part(course, ended_ns) for course in outage.parts),
             has_all_vms=outage.has_all_vms and has_all_diskless,
-            without_network=self._without_network(outage),
             lost_quorum=outage.lost_quorum,
             began_earlier=began_earlier,
             is_continuation=begins_the_lab and self._cluster.gaps.is_recorded,
         )
 
-    def _without_network(self, outage: Outage) -> tuple[str, ...] | None:
-        names: dict[VmId, str] = {}
-        is_known = True
-        for event in (part.first for part in outage.parts if part.cause is IncidentCause.NETWORK):
-            details = event.details or NO_DETAILS
-            if not details.vms and details.reason is not EventReason.VMS_KEPT_NETWORK:
-                is_known = False
-            names.update((vm, self._names.vm(self._cluster, vm, event)) for vm in details.vms if vm not in outage.vms)
-        if names or is_known:
-            return tuple(sorted(names.values()))
-        return None
+    def _without_network(self, incident: Incident) -> tuple[VmOutage, ...] | None:
+        if courses := incident.without_network:
+            return tuple(course.cached_account or self._vm_outage(vm, course) for vm, course in courses.items())
+        if isinstance(incident, Outage):
+            failures = (part.first for part in incident.parts if part.cause is IncidentCause.NETWORK)
+            if any((event.details or NO_DETAILS).reason is not EventReason.NETWORK_USE_KNOWN for event in failures):
+                return None
+        return ()
 
     def _work(self, work: DrainIncident | Maintenance, account: IncidentAccount) -> IncidentAccount:
         if isinstance(work, Maintenance):

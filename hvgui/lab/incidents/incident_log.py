@@ -26,6 +26,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.physics.clients import connections_lost
 from hvgui.lab.incidents import event_codes as codes
+from hvgui.lab.incidents.disconnected_vms import DisconnectedVms
 from hvgui.lab.incidents.failed_parts import FailedParts, add_storage_of_vm
 from hvgui.lab.incidents.former_names import FormerNames
 from hvgui.lab.incidents.stopped_vms import StoppedVms
@@ -61,6 +62,7 @@ class IncidentLog:
         """Finished tasks before this time may be missing."""
         self.names = FormerNames()
         self._stopped = StoppedVms()
+        self._disconnected = DisconnectedVms()
         self._failed = FailedParts()
         self._drains_of: dict[NodeId, list[DrainIncident]] = {}
         self._plans: list[Maintenance] = []
@@ -117,9 +119,8 @@ class IncidentLog:
                 self.began_ns = event.time_ns
             if event.code == codes.LEFT_OUT:
                 self.known_from_ns = event.time_ns
-            if event.serial > 0 and (incident := self._on_event(event, sources)) is not None:
-                self.of_event[event.serial] = incident
-                self.revision += 1
+            if event.serial > 0:
+                self._take_event(event, sources)
         for task in moves:
             self._on_ended_move(task)
         if len(self.history) > _MAX_INCIDENTS:
@@ -128,6 +129,35 @@ class IncidentLog:
         if len(self.of_event) > _MAX_EVENTS:
             self.of_event = dict(islice(self.of_event.items(), _MAX_EVENTS // 2, None))
             self._of_task.clear()
+
+    def _take_event(self, event: Event, sources: Mapping[TaskId, NodeId]) -> None:
+        details = event.details or NO_DETAILS
+        # The event may be the one with which they run again.
+        stopped_by = {vm: self._stopped.incident_of(vm) for vm, _ in details.disconnected}
+        incident = self._on_event(event, sources)
+        if incident is not None:
+            self.of_event[event.serial] = incident
+            self.revision += 1
+        for vm, node in details.disconnected:
+            if (cause := stopped_by[vm] or incident or self._cause_of_lost_network(vm, event)) is not None:
+                self._disconnected.disconnect(cause, vm, event, node)
+                self.revision += 1
+        for vm, node in details.reconnected:
+            self._disconnected.reconnect(vm, event, node)
+            self.revision += 1
+        if event.vm is not None:
+            self._disconnected.stop(self._stopped.incident_of(event.vm), event.vm, event.time_ns)
+        elif event.code == "vm-deleted" and details.vms:
+            self._disconnected.delete(details.vms[0], event.time_ns)
+            self.revision += 1
+
+    def _cause_of_lost_network(self, vm: VmId, event: Event) -> Incident | None:
+        """Return the incident of a VM that was started on a node without its network, or moved there."""
+        if event.task is not None and (plan := self._open_plan()) is not None:
+            return plan
+        if vm in self._disconnected:
+            return None
+        return self._failed.outage_of_network()
 
     def _on_ended_move(self, task: Task) -> None:
         """Count a finished migration for the failback, the plan and the drain that it belongs to."""

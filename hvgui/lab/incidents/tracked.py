@@ -33,6 +33,8 @@ class _Observed(msgspec.Struct, eq=False, kw_only=True):
 
     vms: dict[VmId, VmCourse] = msgspec.field(default_factory=dict)
     """The VMs that it has interrupted."""
+    without_network: dict[VmId, VmCourse] = msgspec.field(default_factory=dict)
+    """The VMs that it has left running without their network."""
     has_all_vms: bool = True
     key_events: list[Event] = msgspec.field(default_factory=list)
     """The evidence that isn't about single VMs."""

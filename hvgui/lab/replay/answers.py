@@ -34,6 +34,9 @@ _NOT_COMPARABLE = ReplayAdvice(
     ReplayVerdict.NOT_COMPARABLE,
     f"A replay can't be checked because the downtime of some VMs isn't known. {_NO_PROMISE}",
 )
+_ONLY_NETWORK_LOST = ReplayAdvice(
+    ReplayVerdict.NOT_COMPARABLE, "No VM has stopped, and hvgui tries no changes against a lost network."
+)
 _CAUSE_MATTERS = ReplayAdvice(
     ReplayVerdict.CAUSE_MATTERS,
     f"It isn't known whether the node failed or was only cut off, and the results depend on that. {_NO_PROMISE}",
@@ -58,7 +61,7 @@ def what_would_have_helped(source: ReplaySource, on_progress: Progress, question
     if real.unknown or not account.has_all_vms:
         return _NOT_COMPARABLE
     if not real.interrupted and not account.lists_every_interruption:
-        return _NOT_COMPARABLE  # A lost network isn't timed.
+        return _ONLY_NETWORK_LOST if account.network_losses else _NOT_COMPARABLE
     if not real.interrupted and account.ended_ns is not None:
         return _NO_INTERRUPTION
     runs = _play_scripts(real, scripts, partial(on_progress, _REPLAY_SHARE / 2))

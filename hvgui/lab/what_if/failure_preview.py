@@ -27,7 +27,6 @@ from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.engine.state.world import World
 from hvgui.exchange.reports.incident_rows import by_priority
 from hvgui.exchange.reports.what_if_report import repair_text
-from hvgui.lab.failures.network_losses import NetworkLosses, is_lasting
 from hvgui.lab.failures.trial import FailureTrial, outages_in, try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of
 from hvgui.lab.forecasts.forecast import MAX_SECONDS_FOLLOWED, failure_in, forecast_of_trial
@@ -60,8 +59,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         return _preview_random_failures(world, requests, is_late)
     failures = [request for request in requests if not isinstance(request, RestoreLater)]
     waits_seconds = [request.after_seconds for request in requests if isinstance(request, RestoreLater)]
-    losses = NetworkLosses(world.cluster)
-    trial = try_failure(world, requests, is_late, min_seconds=max(waits_seconds, default=0.0), losses=losses)
+    trial = try_failure(world, requests, is_late, min_seconds=max(waits_seconds, default=0.0))
     if not trial.answer.accepted:
         brief = Brief(str(trial.answer.problems[0]), Rating.BAD)
         return FailurePreview(asked_ns=world.now_ns, brief=brief, is_complete=False)
@@ -76,7 +74,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
     forecast = forecast_of_trial(trial, failures[-1], rated_failure)
     aftermath = forecast.aftermath or aftermath_of(trial.before, trial.world, trial.offline)
     outages = tuple(outages_in(trial.world, trial.recorder))
-    network_losses = losses.beyond(outages)
+    network_losses = tuple(loss for outage in outages for loss in outage.network_losses)
     was_up = [node.id for node in trial.before.nodes.values() if node.is_up]
     lost_nodes = tuple(node for node in was_up if not aftermath.nodes[node].is_up)
     warnings = [problem for failure in failures for problem in failure.check(trial.before)]
@@ -133,8 +131,8 @@ def _doubts(trial: FailureTrial) -> tuple[FactGap, ...]:
 
 def _with_network_losses(brief: Brief, trial: FailureTrial, losses: Sequence[VmOutage]) -> Brief:
     """Return the answer with the VMs that clients can't reach. They come first, unless VMs stop for longer."""
-    lasting = [loss for loss in losses if is_lasting(loss)]
-    passing = [loss for loss in losses if not is_lasting(loss)]
+    lasting = [loss for loss in losses if loss.is_lasting]
+    passing = [loss for loss in losses if not loss.is_lasting]
     remarks = []
     if lasting:
         remarks.append(Remark(Rating.BAD, f"{_will_lose_network(lasting)} until it's restored."))
@@ -157,7 +155,7 @@ def _with_network_losses(brief: Brief, trial: FailureTrial, losses: Sequence[VmO
 
 
 def _will_lose_network(losses: Sequence[VmOutage]) -> str:
-    names = list_names([loss.name for loss in by_priority(losses)])
+    names = list_names(list(dict.fromkeys(loss.name for loss in by_priority(losses))))
     return f"{names} will lose {plural(len(losses), 'its', 'their')} network"
 
 
@@ -243,10 +241,9 @@ def _with_rebuild(brief: Brief, trial: FailureTrial, failure: Request, pause: Ca
 
 def _preview_random_failures(world: World, requests: Sequence[Request], is_late: Callable[[], bool]) -> FailurePreview:
     seconds = RANDOM_FAILURES_SECONDS
-    losses = NetworkLosses(world.cluster)
-    trial = try_failure(world, requests, is_late, max_seconds=seconds, min_seconds=seconds, losses=losses)
+    trial = try_failure(world, requests, is_late, max_seconds=seconds, min_seconds=seconds)
     outages = tuple(outages_in(trial.world, trial.recorder))
-    network_losses = losses.beyond(outages)
+    network_losses = tuple(loss for outage in outages for loss in outage.network_losses)
     failure_count = sum(event.code == "chaos" for event in trial.recorder.events)
     vm_count = len({vm.vm for outage in outages for vm in outage.vms} | {loss.vm for loss in network_losses})
     span = format_seconds(in_seconds(trial.world.now_ns - world.now_ns))

@@ -16,10 +16,12 @@ from hvgui.cluster.records.vms import NetworkAdapter, Priority
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.evidence_text import quiet_rating
 from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, SpanState, VmRecovery, WorkEnding
-from hvgui.cluster.results.incident_text import effect_line, effect_text, incident_sentence, incident_title, tally_text
+from hvgui.cluster.results.incident_text import effect_line, effect_text, incident_rating, incident_title, tally_text
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import NANOSECONDS, format_clock
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.exchange.reports.incident_rows import incident_rows
 from hvgui.lab.file import reading
 from hvgui.lab.importing.ongoing_failure import with_running_timers
 from hvgui.lab.incidents.as_of import as_of
@@ -27,7 +29,9 @@ from hvgui.lab.incidents.from_events import account_of_log
 from hvgui.lab.incidents.incident_log import IncidentLog
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.repairs import repair_of
-from hvgui.requests.network.cluster_networks import CutLink, HealNetwork, PartitionNetwork
+from hvgui.requests.network.cluster_networks import CutLink, HealNetwork, PartitionNetwork, RestoreLink
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.settings import RenameVm
 from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
@@ -87,7 +91,8 @@ def test_vm_on_a_cut_off_node_is_only_down_once_it_stops() -> None:
     healed = lab.fork()
     healed.ask(HealNetwork())
     healed.run(minutes=5)
-    assert incident_sentence(_only_outage(healed), format_clock).endswith("VM00 lost its network.")
+    assert effect_text(_only_outage(healed)).startswith("VM00 had no network for")
+    assert not _only_outage(healed).vms
     down = _seconds_down(lab, 300)
     assert [vm.down_seconds for vm in _only_outage(lab).vms] == pytest.approx([down.total()], abs=1)
 
@@ -230,10 +235,14 @@ def test_shutdown_of_a_node_names_the_vm_that_is_not_clustered(action: StopActio
     assert shutdown.ending is WorkEnding.COMPLETED
 
 
+def _lab_with_clients(*gaps: FactGap, nodes: int = 3, protected: bool = False) -> Lab:
+    adapter = NetworkAdapter("Network Adapter", "", CLIENTS, protected=protected)
+    vms = tuple(replace(small_vm(number, owner=number), adapters=(adapter,)) for number in range(nodes))
+    return Lab(replace(small_record(vms=vms, nodes=nodes, profile=PROFILES["2022"]), gaps=FactGaps(gaps)))
+
+
 def _after_network_failure(failure: Request, *gaps: FactGap) -> Lab:
-    adapter = NetworkAdapter("Network Adapter", "", CLIENTS, protected=False)
-    vms = tuple(replace(small_vm(number, owner=number), adapters=(adapter,)) for number in range(3))
-    lab = Lab(replace(small_record(vms=vms, nodes=3, profile=PROFILES["2022"]), gaps=FactGaps(gaps)))
+    lab = _lab_with_clients(*gaps)
     repair = repair_of(failure)
     assert repair is not None
     lab.ask(failure)
@@ -245,8 +254,8 @@ def _after_network_failure(failure: Request, *gaps: FactGap) -> Lab:
 @pytest.mark.parametrize(
     ("failure", "effect"),
     [
-        (CutLink(NodeId(1), CLIENTS), "VM01 lost its network"),
-        (PartitionNetwork(((NodeId(2),),), CLIENTS), "VM02 lost its network"),
+        (CutLink(NodeId(1), CLIENTS), "VM01 had no network for 20 s"),
+        (PartitionNetwork(((NodeId(2),),), CLIENTS), "VM02 had no network for 20 s"),
         (CutLink(NodeId(1), MIGRATION), "No VM was interrupted"),
     ],
 )
@@ -263,3 +272,57 @@ def test_network_failure_names_the_vms_that_lost_their_network(failure: Request,
 def test_network_failure_gets_no_all_clear_when_the_use_of_networks_was_not_read(topic: Topic) -> None:
     lab = _after_network_failure(CutLink(NodeId(1), MIGRATION), FactGap(topic, GapCause.FAILED))
     assert effect_line(_only_outage(lab)) == "It isn't known whether VMs were interrupted"
+
+
+def _incidents(lab: Lab) -> tuple[IncidentAccount, ...]:
+    return lab.what_happened().incidents
+
+
+def _states_in_rows(account: IncidentAccount) -> list[tuple[str, list[SpanState]]]:
+    rows = incident_rows(account, {}, NO_RECOVERY_FORECAST)
+    return [(row.title, [span.state for span in row.spans]) for row in rows if not row.is_part]
+
+
+@pytest.mark.parametrize("was_connected", [True, False])
+@pytest.mark.parametrize(
+    ("cause", "stops"), [(CrashNode(NodeId(2)), [SpanState.DOWN, SpanState.STARTING]), (DrainNode(NodeId(2)), [])]
+)
+def test_vm_that_arrives_on_a_node_without_its_network_gets_no_all_clear(
+    cause: Request, stops: list[SpanState], *, was_connected: bool
+) -> None:
+    lab = _lab_with_clients()
+    cut = [NodeId(node) for node in range(2 if was_connected else 3)]
+    for node in cut:
+        lab.ask(CutLink(node, CLIENTS))
+    lab.run(minutes=2)
+    lab.ask(cause)
+    lab.run(minutes=10)
+    account = _incidents(lab)[-1]
+    assert effect_line(account) == "VM02 has no network"
+    assert effect_text(account).startswith("VM02 has no network.")
+    assert incident_rating(account) is Rating.BAD
+    assert _states_in_rows(account) == [("VM02", [*stops, SpanState.NO_NETWORK])]
+
+    for node in cut:
+        lab.ask(RestoreLink(node, CLIENTS))
+    account = _incidents(lab)[-1]
+    assert "VM02 had no network for" in effect_text(account)
+    assert not any(loss.is_lasting for incident in _incidents(lab) for loss in incident.network_losses)
+
+
+def test_loss_of_a_protected_network_ends_when_the_vm_has_moved(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    lab = _lab_with_clients(protected=True)
+    lab.ask(CutLink(NodeId(1), CLIENTS))
+    lab.run(minutes=5)
+    lab.ask(RestoreLink(NodeId(1), CLIENTS))
+    (loss,) = _only_outage(lab).network_losses
+    assert loss.came_back_on not in ("", loss.ran_on)
+    assert 60 < (loss.down_seconds or 0) < 200
+    assert _states_in_rows(_only_outage(lab)) == [("VM01", [SpanState.NO_NETWORK])]
+
+    lab.save(tmp_path / "night.hvlab")
+    monkeypatch.setattr(reading, "OPENING_EVENTS", 1)
+    monkeypatch.setattr(reading.last_events, "__defaults__", (1, 2**63 - 1))
+    assert _only_outage(Lab.open(tmp_path / "night.hvlab")).network_losses == (loss,)

@@ -13,6 +13,7 @@ from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import NetworkAdapter
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.incident import SpanState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
@@ -185,19 +186,19 @@ def test_vm_without_its_network_has_a_row_before_and_after_the_failure(qtbot, fu
     assert forecast_text(qtbot, dialog).startswith("VM00 will lose its network")
     assert "All VMs" not in _rows(dialog)
     foreseen = _rows(dialog)["VM00"]
-    assert foreseen.down_label == "No network"
+    assert [span.state for span in foreseen.spans] == [SpanState.NO_NETWORK]
 
     press(qtbot, dialog)
     _run_to_end(qtbot, app, dialog)
     if not protected:
         qtbot.waitUntil(lambda: bool(dialog.job.network_losses))
         assert _rows(dialog)["VM00"].spans[-1].ended_ns is None
-        assert dialog.answer.text.startswith("VM00 has no network.")
+        assert dialog.answer.text.endswith("VM00 has no network.")
         assert dialog.answer.brief.rating is Rating.BAD
         press(qtbot, dialog, "cancel job")
     qtbot.waitUntil(lambda: bool(_rows(dialog)["VM00"].ending))
     assert "All VMs" not in _rows(dialog)
-    assert dialog.answer.text.startswith("VM00 had no network for")
+    assert "VM00 had no network for" in dialog.answer.text
     assert "interrupted" not in dialog.answer.text
     if protected:
         assert _rows(dialog)["VM00"].ending == foreseen.ending

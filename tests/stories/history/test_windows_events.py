@@ -15,7 +15,7 @@ from followed_failures import FailingCluster
 from followed_window import FollowedWindow
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.records.vms import NetworkAdapter, VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.sample_catalog import BAD_NIGHT_FILE
 from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
@@ -25,7 +25,7 @@ from hvgui.gui.shell.time_row import TimeRow
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.shipped import shipped_file
-from small_cluster import small_record, small_vm
+from small_cluster import CLIENTS, small_record, small_vm
 from stepped_source import SteppedSource
 from user_actions import label_text, select_object
 
@@ -140,6 +140,15 @@ def test_status_line_names_what_was_already_failed(
     app = furnished(small_record((vm,)))
     select_object(app, EVENTS)
     assert app.window.panes.page.status_line.sentence.startswith(expected)
+
+
+@pytest.mark.thorough
+def test_status_line_names_a_vm_without_its_network(furnished: Callable[[ClusterRecord], Application]) -> None:
+    record = small_record((replace(small_vm(), adapters=(NetworkAdapter("Network Adapter", "", CLIENTS),)),))
+    links = tuple(replace(link, up=link.network != CLIENTS) for link in record.links)
+    app = furnished(replace(record, links=links))
+    select_object(app, EVENTS)
+    assert app.window.panes.page.status_line.sentence.startswith("3 objects need attention. VM00: No network.")
 
 
 @pytest.mark.thorough

@@ -364,7 +364,7 @@ def test_status_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnis
     story.ask(CutLink(NodeId(0), client))
     story.says("18 virtual machines have no network.")
     story.press("status link.restore")
-    story.says("lost their network.")
+    story.says("had no network for")
 
 
 @pytest.mark.thorough

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.records.events import EventDetails, Level
 from hvgui.cluster.records.network import Link, Network
-from hvgui.cluster.rules.switches import lost_networks, vms_without_network
+from hvgui.cluster.rules.switches import lost_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.engine.state.agenda import handles
@@ -81,10 +81,9 @@ def set_link_latency(world: World, request: SetLinkLatency) -> None:
 def cut_link(world: World, key: LinkKey) -> None:
     """Fail a link, and notify the procedures that use it, oldest first."""
     node, network = key
-    lost_before = vms_without_network(world.cluster)
     _set_link(world, replace(world.cluster.links[key], up=False))
     text = f"The link from {_link_name(world, key)} is down"
-    details = about_network_failure(world.cluster, about_networks(network), lost_before)
+    details = about_network_failure(world.cluster, about_networks(network))
     world.log_event("link-cut", text, Level.ERROR, node=node, details=details)
     if any(lost_networks(world.cluster, world.cluster.vms[vm], node) for vm in world.cluster.vms_on(node)):
         world.unplugged_nodes[node] = None
@@ -144,7 +143,6 @@ handles(SetLinkSpeed)(
 
 def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
     """Split a network into groups of nodes. Migrations between the groups fail."""
-    lost_before = vms_without_network(world.cluster)
     for record in networks_meant(world.cluster, network):
         _set_network(world, replace(record, partition=groups))
     names = [", ".join(world.cluster.nodes[node].name for node in group) for group in groups]
@@ -156,7 +154,7 @@ def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
     where = network_name(world.cluster, network)
     verb = "are" if network is None else "is"
     text = f"{where[0].upper()}{where[1:]} {verb} partitioned: {' | '.join(names)}"
-    details = about_network_failure(world.cluster, _network_details(world, network), lost_before)
+    details = about_network_failure(world.cluster, _network_details(world, network))
     world.log_event("network-partitioned", text, Level.ERROR, details=details)
     for task in sorted(world.procedures):
         procedure = world.procedures.get(task)

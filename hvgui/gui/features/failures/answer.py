@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-
 from msgspec.structs import replace
 
 from hvgui.cluster.results.brief import Brief, Remark, extended
-from hvgui.cluster.results.incident import IncidentAccount, VmOutage, VmRecovery
-from hvgui.cluster.results.incident_text import down_text, failure_text, incident_sentence
+from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
+from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.results.rating import Rating, worst_rating
-from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, in_seconds
-from hvgui.exchange.reports.incident_rows import by_priority
 from hvgui.gui.features.failures.faults import HEARTBEATS, RANDOM
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.failures.random_failures import band_text
@@ -21,7 +17,6 @@ from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import tr
-from hvgui.lab.failures.network_losses import is_lasting
 
 _BACK = (VmRecovery.RESTARTED, VmRecovery.RESUMED)
 
@@ -52,8 +47,6 @@ def outage_answer(job: FailureJob) -> Brief:
         return Brief(next(part.refusal for part in job.parts if part.refusal), Rating.BAD)
     if job.draft.fault is RANDOM:
         sentence = band_text(job.cluster) or tr("Random failures are off. Existing ones are still repaired.")
-    elif job.network_losses:
-        sentence = " ".join(_sentences_on_losses(job))
     elif job.account is not None:
         sentence = incident_sentence(job.account, clock_seconds)
     elif job.draft.fault is HEARTBEATS and job.phase.is_active:
@@ -67,10 +60,6 @@ def outage_answer(job: FailureJob) -> Brief:
     if job.phase.is_active:
         return Brief(sentence, Rating.IN_PROGRESS)
     rating = _rating_of(job.account)
-    if any(map(is_lasting, job.network_losses)):
-        rating = Rating.BAD
-    elif job.network_losses:
-        rating = worst_rating(rating, Rating.WARNING)
     was_forecast_good = job.trial is not None and job.trial.brief.rating is Rating.GOOD
     if job.repairs() and not was_forecast_good and not job.draft.drives:
         rating = worst_rating(rating, Rating.WARNING)  # VMs that run may lack their redundancy.
@@ -108,28 +97,11 @@ def time_left_text(job: FailureJob) -> str:
     return tr("About {span} left.", span=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
 
 
-def _sentences_on_losses(job: FailureJob) -> Iterator[str]:
-    """Yield which VMs clients can't reach or couldn't, and then what has failed."""
-    if lasting := [loss for loss in job.network_losses if is_lasting(loss)]:
-        yield tr(plural(len(lasting), "{vms} has no network.", "{vms} have no network."), vms=_names(lasting))
-    if over := [loss for loss in job.network_losses if not is_lasting(loss)]:
-        yield tr("{vms} had no network for {span}.", vms=_names(over), span=down_text(over))
-    if job.account is None:
-        return
-    if job.account.vms or not job.account.has_all_vms:
-        yield incident_sentence(replace(job.account, without_network=()), clock_seconds)
-    else:
-        yield failure_text(job.account, clock_seconds)
-
-
-def _names(losses: Sequence[VmOutage]) -> str:
-    return list_names([loss.name for loss in by_priority(losses)])
-
-
 def _rating_of(account: IncidentAccount | None) -> Rating:
     if account is None:
         return Rating.GOOD
-    if any(vm.recovery not in _BACK for vm in account.vms) or (account.lost_quorum and not account.vms):
+    is_vm_unavailable = any(vm.recovery not in _BACK for vm in (*account.vms, *account.network_losses))
+    if is_vm_unavailable or (account.lost_quorum and not account.vms):
         return Rating.BAD
     if account.vms or not account.lists_every_interruption:
         return Rating.WARNING

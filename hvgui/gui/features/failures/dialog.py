@@ -97,7 +97,7 @@ class FailureDialog(JobDialog[FailureJob]):
             return forecast_answer(job, self._view.health.caveat)
         # Wording the outage takes a pass over all its VMs.
         revision = self.bridge.account.revision()
-        basis = (job.began_ns, revision, job.phase, job.cluster.chaos, job.repairs(), job.network_losses)
+        basis = (job.began_ns, revision, job.phase, job.cluster.chaos, job.repairs())
         if self._outage_answer is None or self._outage_answer[0] != basis:
             self._outage_answer = (basis, outage_answer(job))
         brief = replace(with_pool_repair(self._outage_answer[1], job), outcome=time_left_text(job))

@@ -12,13 +12,13 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.failure_preview import FailurePreview
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, SpanState, StateSpan, VmOutage
-from hvgui.cluster.results.incident_text import down_text, duration_text
+from hvgui.cluster.results.incident_text import duration_text
 from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST, ComingCourse, RecoveryForecast
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.exchange.reports.incident_clock import IncidentClock
-from hvgui.exchange.reports.incident_rows import IncidentRow, incident_rows
+from hvgui.exchange.reports.incident_rows import IncidentRow
 from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
 from hvgui.gui.features.failures import faults
 from hvgui.gui.features.failures.draft import SIDE_LETTERS, FailureDraft
@@ -33,7 +33,6 @@ from hvgui.gui.space.drive_cards import DriveCards
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import spring, vbox
 from hvgui.gui.widgets.graph_dialog import PictureArea
-from hvgui.lab.failures.network_losses import is_lasting
 
 _FADED_OPACITY = 0.25
 _HEADING_LINES = 2
@@ -79,15 +78,6 @@ class _OutageChart(IncidentChartView):
     coming_partition: StateSpan | None = None
     """The rest of a partition that the user has made. The forecast of the recovery only knows nodes and VMs."""
     _is_faded = False
-    _losses: tuple[VmOutage, ...] = ()
-    _coming_losses = NO_RECOVERY_FORECAST
-
-    def show_network_losses(self, losses: tuple[VmOutage, ...], coming: RecoveryForecast) -> None:
-        """Add rows for the VMs that run while clients can't reach them."""
-        if (losses, coming) != (self._losses, self._coming_losses):
-            self._losses = losses
-            self._coming_losses = coming
-            self._select_rows()
 
     def set_faded(self, *, is_faded: bool) -> None:
         """Let rows that are out of date stay in their place, but hardly legible."""
@@ -102,9 +92,7 @@ class _OutageChart(IncidentChartView):
 
     def rows_of(self, account: IncidentAccount) -> list[IncidentRow]:
         rows = super().rows_of(account)
-        if self._losses:
-            rows += self._rows_of_losses(account)
-        elif not account.vms and account.has_all_vms:
+        if not account.vms and not account.without_network and account.has_all_vms:
             rows.append(IncidentRow("all vms", tr("All VMs"), tr("No VM stops."), ending=tr("Keep running")))
         if self.is_forecast:
             return [row._replace(coming=row.spans, is_foreseen=True) for row in rows]
@@ -112,20 +100,6 @@ class _OutageChart(IncidentChartView):
             is_partitioned = row.is_part and row.down_label and row.spans[-1].ended_ns is None
             if is_partitioned and self.coming_partition is not None:
                 rows[number] = row._replace(coming=(self.coming_partition,))
-        return rows
-
-    def _rows_of_losses(self, account: IncidentAccount) -> list[IncidentRow]:
-        only_losses = replace(account, parts=(), roles=(), vms=self._losses, has_all_vms=True)
-        reconnected = {loss.vm: loss for loss in self._losses if loss.came_back_on == loss.ran_on}
-        rows = []
-        for row in incident_rows(only_losses, self._unfolded, self._coming_losses):
-            tip = row.tip
-            if row.vm is not None:
-                tip = tr("{vm} runs, but clients can't reach it without its network.", vm=row.title)
-            ending = row.ending
-            if row.vm in reconnected:
-                ending = tr("Connected after {span}", span=down_text([reconnected[row.vm]]))
-            rows.append(row._replace(tip=tip, ending=ending, down_label=tr("No network")))
         return rows
 
 
@@ -192,7 +166,7 @@ class FailureGraphs(QWidget):
         began_ns = job.began_ns or 0
         overloaded = [statement.node for statement in job.lasting_overloads() if statement.node is not None]
         marks = dict.fromkeys(overloaded, _overloaded_mark())
-        troubles = _network_troubles(filter(is_lasting, job.network_losses))
+        troubles = _network_troubles(loss for loss in job.network_losses if loss.is_lasting)
         outlook = Outlook(arrivals=self._arrivals(), nodes=marks, troubles=troubles, headings=self._side_headings())
         self.picture.show_outlook(outlook)
         if job.trial is not None and self._is_trial_ahead(job.trial):
@@ -202,8 +176,7 @@ class FailureGraphs(QWidget):
         self.chart.set_faded(is_faded=False)
         account = job.account or _without_outage(began_ns)
         self.chart.coming_partition = self._coming_partition()
-        self.chart.show_forecast(job.recovery.forecast)
-        self.chart.show_network_losses(job.network_losses, self._coming_losses())
+        self.chart.show_forecast(self._forecast())
         self.chart.show_incident(account, job.bridge.time_ns, _clock_since(min(began_ns, account.began_ns)))
 
     def _draw_draft(self) -> None:
@@ -258,21 +231,23 @@ class FailureGraphs(QWidget):
             return awaits_losses or any(outage.vms for outage in trial.outages)
         return not job.recovery.has_answer and job.bridge.time_ns - (job.began_ns or 0) < _TRIAL_SHOWN_NS
 
-    def _coming_losses(self) -> RecoveryForecast:
-        """Return when the trial has got each VM's network back, unless the lab is already past that moment."""
+    def _forecast(self) -> RecoveryForecast:
+        """Return the recovery, and when the trial has got each VM's network back, unless the lab is past that."""
         job = self._job
-        if job.trial is None or not job.phase.is_active:
-            return NO_RECOVERY_FORECAST
+        forecast = job.recovery.forecast
+        if job.trial is None or not job.phase.is_active or not job.network_losses:
+            return forecast
         began_ns = job.began_ns or 0
+        lasting = {loss.vm for loss in job.network_losses if loss.is_lasting}
         courses = {}
         for loss in job.trial.network_losses:
             ended_ns = loss.spans[-1].ended_ns
             if ended_ns is not None:
                 ended_ns += began_ns - job.trial.asked_ns
-            if loss.vm is not None and (ended_ns is None or ended_ns > job.bridge.time_ns):
-                span = StateSpan(SpanState.DOWN, began_ns, ended_ns)
+            if loss.vm is not None and loss.vm in lasting and (ended_ns is None or ended_ns > job.bridge.time_ns):
+                span = StateSpan(SpanState.NO_NETWORK, began_ns, ended_ns)
                 courses[loss.vm] = ComingCourse(spans=(span,), node=loss.came_back_on)
-        return replace(NO_RECOVERY_FORECAST, vms=courses)
+        return replace(forecast, vms={**courses, **forecast.vms})
 
     def _coming_partition(self) -> StateSpan | None:
         job = self._job
@@ -292,7 +267,6 @@ class FailureGraphs(QWidget):
         self.chart.is_forecast = True
         self.chart.set_faded(is_faded=False)
         self.chart.show_forecast(NO_RECOVERY_FORECAST)
-        self.chart.show_network_losses(trial.network_losses, NO_RECOVERY_FORECAST)
         self.chart.show_incident(self._trial_account[1], trial.asked_ns + elapsed_ns, _clock_since(trial.asked_ns))
 
     # The picture

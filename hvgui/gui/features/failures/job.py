@@ -32,7 +32,6 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.recovery_query import RecoveryQuery
 from hvgui.gui.style.translate import tr
-from hvgui.lab.failures.network_losses import NetworkLosses, is_lasting
 from hvgui.lab.forecasts.preview import PreviewQuestion, UnprotectedBytes
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.repairs import repair_of
@@ -75,9 +74,6 @@ class FailureJob(Job[FailureDraft]):
         self.recovery.changed.connect(self._on_recovery)
         self.account: IncidentAccount | None = None
         """The outages that the failure has caused so far, merged into one."""
-        self.network_losses: tuple[VmOutage, ...] = ()
-        """The VMs that have run without their network since the failure."""
-        self._losses: NetworkLosses | None = None
         self._outages: Sequence[IncidentAccount] = ()
         self._outage_keys: set[str] = set()
         self._vms_of_account: set[VmId | None] = set()
@@ -88,7 +84,6 @@ class FailureJob(Job[FailureDraft]):
         """None: the forecast of the rest is still to come."""
         self._is_over = False
         bridge.world_replaced.connect(self._notice_undo)
-        bridge.frame_arrived.connect(self._note_network_losses)
 
     @classmethod
     def of_task(cls, bridge: Bridge, task: Task) -> Self:
@@ -180,7 +175,6 @@ class FailureJob(Job[FailureDraft]):
         if not self.trial_query.is_current:
             self.trial = None
         self._outage_keys = set()
-        self._losses = NetworkLosses(self.cluster)
         self._recovery_end_ns = None
         self._is_over = False
         self._trial_end_ns = self.bridge.time_ns + nanoseconds(draft.back_after_seconds or 0.0)
@@ -197,8 +191,6 @@ class FailureJob(Job[FailureDraft]):
         if self.began_ns is None:
             self.account = None
             self._outages = ()
-            self._losses = None
-            self.network_losses = ()
             return
         revision = self.bridge.account.revision()
         if revision == self._account_revision and self._outages:
@@ -213,17 +205,10 @@ class FailureJob(Job[FailureDraft]):
             self.account = merged_outages(own)
             self._vms_of_account = {vm.vm for outage in own for vm in outage.vms}
 
-    def _note_network_losses(self, frame: Frame) -> None:
-        """This goes on after the job's end, for as long as the failure or a loss lasts."""
-        if self._losses is None or not frame.events or self.bridge.is_in_past:
-            return
-        if not (self.phase.is_active or self.repairs() or any(map(is_lasting, self.network_losses))):
-            return
-        self._losses.note(self.cluster, self.bridge.time_ns, frame.events, frame.ended_tasks)
-        losses = self._losses.beyond(self._outages)
-        if losses != self.network_losses:
-            self.network_losses = losses
-            self.changed.emit()
+    @property
+    def network_losses(self) -> tuple[VmOutage, ...]:
+        """The VMs that have run without their network since the failure."""
+        return () if self.account is None else self.account.network_losses
 
     def _belongs_to_job(self, outage: IncidentAccount) -> bool:
         """Return whether a part of an outage has failed since the job began. The outage itself may be older."""
@@ -391,12 +376,15 @@ def merged_outages(outages: Sequence[IncidentAccount]) -> IncidentAccount | None
     ended_ns = None
     if len(ends_ns) == len(outages):
         ended_ns = max(ends_ns)
+    losses = tuple(loss for outage in outages for loss in outage.without_network or ())
+    is_known = all(outage.without_network is not None for outage in outages)
     return replace(
         outages[0],
         ended_ns=ended_ns,
         parts=tuple(part for outage in outages for part in outage.parts),
         vms=tuple(vm for outage in outages for vm in outage.vms),
         has_all_vms=all(outage.has_all_vms for outage in outages),
+        without_network=losses if losses or is_known else None,
         lost_quorum=any(outage.lost_quorum for outage in outages),
     )
 
