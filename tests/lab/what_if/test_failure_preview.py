@@ -10,6 +10,7 @@ from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.settings import FaultKind
 from hvgui.cluster.records.vms import NetworkAdapter
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.incident import SpanState
 from hvgui.cluster.results.incident_text import down_text
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
@@ -135,10 +136,31 @@ def test_random_link_failures_count_the_vms_that_get_their_network_back():
     assert any(loss.down_seconds for loss in losses)
 
 
+def test_vm_that_will_restart_without_its_network_is_not_expected_back():
+    world = _world_with_clients(protected=False)
+    for failure in (CutLink(NODE1, CLIENTS), CutLink(NODE2, CLIENTS), CrashNode(NODE3)):
+        run.apply(world, failure, Silent())
+    course = forecast_recovery(world, [VmId(2)]).vms[VmId(2)]
+    assert (course.spans[-1].state, course.spans[-1].ended_ns, course.node) == (SpanState.NO_NETWORK, None, "")
+
+
 def test_vm_that_had_no_network_before_is_not_counted():
     world = _world_with_clients(protected=False)
     run.apply(world, CutLink(NODE2, CLIENTS), Silent())
     assert not _preview(world, CutLink(NODE2, MIGRATION)).network_losses
+
+
+@pytest.mark.parametrize("is_read", [True, False])
+def test_node_is_only_low_on_memory_if_its_memory_was_read(is_read):
+    gigabytes = small_record().nodes[0].memory_for_vms_bytes // GIB
+    vms = (small_vm(0, owner=0, gigabytes=gigabytes - 4), small_vm(1, owner=1, gigabytes=4))
+    record = small_record(vms=vms, profile=PROFILES["2022"])
+    if not is_read:
+        record = replace(record, gaps=FactGaps((FactGap(Topic.NODE_MEMORY, GapCause.FAILED, nodes=(NODE1,)),)))
+    preview = _preview(new_world(record), CrashNode(NODE2))
+    assert preview.overloaded_nodes == ((NODE1,) if is_read else ())
+    assert ("low on memory" in preview.brief.text) is is_read
+    assert preview.brief.rating is not Rating.GOOD
 
 
 def test_vms_without_their_lun_are_paused_until_the_timeout():
