@@ -58,6 +58,7 @@ def test_nothing_of_the_original_survives_anywhere(tmp_path: Path) -> None:
     assert [secret for secret in SECRETS if secret in text] == []
 
 
+@pytest.mark.thorough
 def test_a_name_survives_in_no_place_of_the_file(tmp_path: Path) -> None:
     value: Any = json.loads(json.dumps(OURS))
     for container, key in texts_in(value):

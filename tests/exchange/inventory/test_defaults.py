@@ -272,6 +272,7 @@ def test_table_has_every_input() -> None:
     assert {row.what for row in DEFAULTS if isinstance(row.what, Input)} == set(Input) - set(ONLY_IN_FORECASTS)
 
 
+@pytest.mark.quick_cases("Input.NODE_MEMORY-*")
 @pytest.mark.parametrize("row", DEFAULTS, ids=lambda row: f"{row.what}-{row.effect.name}-{row.code}")
 def test_default_decides_what_the_table_says(row: Default, tmp_path: Path) -> None:
     read = cluster_of(tmp_path)

@@ -130,6 +130,7 @@ def test_mutated_inventories(file: Path, data: st.DataObject, tmp_path: Path) ->
     outcome(json.dumps(value).encode(), tmp_path)
 
 
+@pytest.mark.thorough
 @RELAXED
 @given(
     value=st.dictionaries(

@@ -119,6 +119,7 @@ def test_planned_vms_end_the_capacity_on_their_day(world: World) -> None:
     assert memory.expected(day).value - memory.expected(day - timedelta(1)).value >= 128 * GIB
 
 
+@pytest.mark.thorough
 def test_drives_are_added_until_the_pool_lasts() -> None:
     world = Lab.new(nodes=3, vms=3, storage="direct").world
     pool = next(resource for resource in capacity_report(world.cluster).resources if resource.kind == "pool")

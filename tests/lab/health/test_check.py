@@ -140,6 +140,7 @@ def test_accepted_risk_stays_in_the_next_reading_until_it_is_reopened() -> None:
     assert not run.apply(later, reopen(iso), Silent()).accepted
 
 
+@pytest.mark.thorough
 def test_accepted_risk_is_open_again_once_it_is_more_serious() -> None:
     world, full = new_world(_record("november")), _found(_november(), "volume-full:csv3")
     _apply(world, accept(replace(full, severity=HealthSeverity.WARNING), ""))

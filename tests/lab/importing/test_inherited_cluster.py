@@ -32,6 +32,7 @@ def test_shipped_files_are_those_of_the_script_and_small() -> None:
     assert shipped_file(f"samples/{BAD_NIGHT_FILE}").read_text(encoding="utf-8") == written[BAD_NIGHT_FILE]
 
 
+@pytest.mark.thorough
 def test_sample_is_the_newer_reading_with_the_older_one_calibrated_and_with_findings() -> None:
     loaded = load_sample("Inherited cluster")
     record = loaded.record

@@ -41,6 +41,7 @@ def test_plan_and_runbook_tell_of_the_drive_that_stops_the_preflight(plan: LabMa
     assert "To finish all steps, start by 01:" in header
 
 
+@pytest.mark.thorough
 def test_vms_that_stay_for_different_reasons_get_a_fix_each(plan: LabMaintenancePlan) -> None:
     fixes = _about(plan, "APP06 and APP10 can't move")[1]
     assert fixes == ["APP06 has an ISO from a local disk", "APP10 has only one possible owner"]

@@ -83,6 +83,7 @@ def test_proposal_counts_the_migrations_that_its_forecast_leaves_out(carried):
     assert beside.checked != alone.checked
 
 
+@pytest.mark.quick_cases("live migrate", "add disk", "import", "memory")
 @pytest.mark.parametrize("kind", KINDS)
 def test_a_step_is_done_when_a_reading_shows_it(carried, kind):
     proposal = proposed(carried, kind)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
@@ -38,6 +39,7 @@ def _rule(app: Application, page_id: str, title: str, *vms: VmId) -> SettingsPag
     return page
 
 
+@pytest.mark.thorough
 def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: Application) -> None:
     first, second = VmId(0), VmId(1)
     page = _rule(app, "affinity", "New rule", first, second)

@@ -85,6 +85,7 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     app.window.context.submit((SetVmResiliency(VmId(2), storage_pause_seconds=120.0),))
 
 
+@pytest.mark.thorough
 def test_window_shows_a_node_being_isolated_and_quarantined(qtbot: QtBot, furnished: Furnish) -> None:
     vms = tuple(small_vm(number, owner=number) for number in range(3))
     app = furnished(replace(small_record(vms, nodes=3, profile=PROFILES["2022"])))

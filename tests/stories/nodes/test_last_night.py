@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -21,6 +22,7 @@ from user_actions import cluster_of, label_text, press, run_command, visible_wid
 Furnish = Callable[[ClusterRecord], Application]
 
 
+@pytest.mark.thorough
 def test_plan_has_the_measured_times_and_leads_to_the_night(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(imported(Logs().night().inventory(), tmp_path).record)
     run_command(app, "cluster.maintenance")

@@ -62,6 +62,7 @@ def _guest_menu(dialog: DiskManagement, chosen: DiskSelection, title: str) -> No
     menu.deleteLater()
 
 
+@pytest.mark.thorough
 def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster, vm = app.bridge.cluster, _sql(app)

@@ -62,6 +62,7 @@ def _cells(user, table, *columns):
     return [tuple(model.index(row, number).data() for number in numbers) for row in range(model.rowCount())]
 
 
+@pytest.mark.thorough
 def test_full_volume_is_cured_with_defaults_only(user_of):
     cluster = cluster_with(guest_of(0, 800), guest_of(1, 190), guest_of(2, 800, VOLUME2))
     del cluster.luns[SPARE], cluster.luns[SPARE2]
@@ -238,6 +239,7 @@ def test_busy_vms_only_change_places_for_a_clear_lead():
     assert steady_order([0, 1], [1, 0], np.array([100.0, 150.0])) == [1, 0]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("gigabytes", "rating"), [(900, Rating.WARNING), (1014, Rating.BAD)])
 def test_volume_has_one_color_in_the_tree_in_its_group_and_in_add_disk(user_of, gigabytes, rating):
     user = user_of(cluster_with(guest_of(0, gigabytes), guest_of(1, gigabytes - 100, VOLUME2)).record())

@@ -204,6 +204,7 @@ def test_import_from_right_click_to_running_copy(
     assert app.window.context.one_vm == made.id
 
 
+@pytest.mark.thorough
 def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     select_object(app, Ref(Kind.VOLUME, VOLUME2))
