@@ -520,3 +520,26 @@ def test_file_from_a_newer_collector_is_read_as_far_as_possible(tmp_path: Path) 
     result = read({**cluster_of(vm_on("N1")), "version": 7}, tmp_path)
     assert has_finding(result, "The file was written by a newer collector (version 7)")
     assert inconsistencies(result.record) == ()
+
+
+def test_file_that_grows_after_its_size_was_seen_is_read_up_to_the_maximum(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    path = tmp_path / "growing.json"
+    open_path = Path.open
+
+    def grow_and_open(self, mode):
+        with open_path(self, "ab") as file:
+            file.write(b", 2, 3]")
+        return open_path(self, mode)
+
+    def read_while_it_grows():
+        path.write_bytes(b"[1")
+        with monkeypatch.context() as patch:
+            patch.setattr(Path, "open", grow_and_open)
+            return powershell_json._read_bytes(path)
+
+    assert read_while_it_grows() == b"[1, 2, 3]"
+    monkeypatch.setattr(powershell_json, "MAX_BYTES", 8)
+    with pytest.raises(InventoryError, match="grew"):
+        read_while_it_grows()

@@ -125,7 +125,10 @@ def _read_bytes(path: Path) -> bytes:
                 f"{format_bytes(MAX_BYTES)}. Collect each cluster in a separate file."
             )
         with path.open("rb") as file:
-            data = file.read(MAX_BYTES + 1)
+            # `read` first reserves all that it may return, which is slow under Wine if that is the maximum.
+            data = file.read(size + 1)
+            if len(data) > size:
+                data += file.read(MAX_BYTES - size)
     except (OSError, ValueError) as error:
         reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
         raise InventoryError(f"Can't read {path}: {reason}.") from None
