@@ -21,7 +21,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE
 from hvgui.cluster.rules.sources import origin_of
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 
 _NO_CLUSTER_DISK = "has a pass-through disk, but its role has no cluster disk"
 _GUEST_SILENT = "has stopped answering the heartbeat"
@@ -78,7 +78,7 @@ def without_noted_question(vm: VirtualMachine) -> VirtualMachine:
 
 
 def _gaps(cluster: Cluster, parsed: _ParsedNotes) -> Iterator[FactGap]:
-    unread = tuple(node.id for node in cluster.nodes.values() if node.name.casefold() in parsed.unread)
+    unread = _nodes_named(cluster, parsed.unread)
     if unread:
         yield FactGap(Topic.NODE, GapCause.MISSING, unread, _vms_named(cluster, parsed.unreported))
     if cluster.sources.origins:
@@ -93,6 +93,12 @@ def _gaps(cluster: Cluster, parsed: _ParsedNotes) -> Iterator[FactGap]:
     for topic, notes in ((Topic.UNKNOWN_QUERY, parsed.failed_queries), (Topic.OTHER, parsed.others)):
         if notes:
             yield FactGap(topic, GapCause.FAILED, notes=notes[:MAX_NOTES], more_notes=max(0, len(notes) - MAX_NOTES))
+
+
+def _nodes_named(cluster: Cluster, folded_names: frozenset[str]) -> tuple[NodeId, ...]:
+    if folded_names:
+        return tuple(node.id for node in cluster.nodes.values() if node.name.casefold() in folded_names)
+    return ()
 
 
 def _vms_named(cluster: Cluster, names: frozenset[str]) -> tuple[VmId, ...]:

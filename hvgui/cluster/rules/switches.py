@@ -354,8 +354,8 @@ def _first_mac(cluster: Cluster, node: NodeId) -> int:
 
 def macs_left(cluster: Cluster) -> dict[NodeId, int]:
     """Return how many MAC addresses of each node are free."""
-    taken = {_mac_number(adapter.mac) for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
-    return {node: sum(address not in taken for address in pool_of(cluster, node)) for node in cluster.nodes}
+    pool_size = cluster.profile.limits.macs_per_node
+    return {node: len(free_macs(cluster, node, pool_size)) for node in cluster.nodes}
 
 
 def _mac_number(mac: str) -> int:

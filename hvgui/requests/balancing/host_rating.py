@@ -235,6 +235,12 @@ class HostRatings:
         """Do what the first rating would have to do, one node per step. With thousands of VMs, that takes a while."""
         yield from self._n_minus_1.preparing()
 
+    def preparing_for_new(self) -> Iterator[None]:
+        """The same for `each_for_new`, which also needs the free MAC addresses."""
+        yield from self.preparing()
+        self._macs = self.macs
+        yield
+
     # Rating
 
     def for_migration(self, vm: VirtualMachine, asked: PlacementQuestion) -> tuple[Target, ...]:

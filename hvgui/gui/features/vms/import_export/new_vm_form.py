@@ -212,7 +212,7 @@ class NewVmForm(JobForm):
         if self.context.bridge is not None and self.context.bridge.latest is not None:
             shares = cpu_shares(self.context.bridge.latest)
         ratings = HostRatings(cluster, shares)
-        yield from ratings.preparing()
+        yield from ratings.preparing_for_new()
         rated = []
         for target in ratings.each_for_new(new_machine(cluster, self.request())):
             rated.append(target)

@@ -159,7 +159,7 @@ class CopyPlanning:
             self.plan = CopyPlan(self._choices, refusals=tuple(spelling_problems("")))
             return
         if self._is_large:
-            yield from self._ratings.preparing()
+            yield from self._ratings.preparing_for_new()
             files_of(self._cluster)  # Its result is kept.
             yield
         try:
@@ -174,6 +174,7 @@ class CopyPlanning:
         first_targets: tuple[Target, ...] = ()
         for source in self._choices.sources:
             model = self._model_of(source, names[0])
+            yield
             rated = []
             for target in self._ratings.each_for_new(model):
                 rated.append(target)
@@ -181,8 +182,7 @@ class CopyPlanning:
             targets = self._in_order(rated, model)
             first_targets = first_targets or targets
             for name in names:
-                self._plan_copy(source, name, self._next_target(model, targets), arrivals)
-                yield
+                yield from self._plan_copy(source, name, self._next_target(model, targets), arrivals)
         self.plan = CopyPlan(self._choices, tuple(self._copies), first_targets)
 
     # The node
@@ -224,10 +224,11 @@ class CopyPlanning:
 
     # The request
 
-    def _plan_copy(self, source: Source, name: str, target: Target, arrivals: Arrivals) -> None:
+    def _plan_copy(self, source: Source, name: str, target: Target, arrivals: Arrivals) -> Iterator[None]:
         cluster = self._with_copies
         request, of_source = self._request_for(source, name, target.node)
         incoming = request.incoming(cluster)
+        yield
         problems = import_problems(cluster, incoming, arrivals.add(incoming.vm))
         reported_codes = {problem.code for problem in problems}
         if "will-not-start" in reported_codes or not request.then_start:
@@ -238,6 +239,7 @@ class CopyPlanning:
         vm = replace(incoming.vm, id=next_id(cluster), adapters=tuple(self._adapters_with_macs(incoming.vm)))
         self._copies.append(PlannedCopy(vm_of(source), vm, request, problems, request.powershell(cluster)))
         self._book(vm)
+        yield
 
     def _request_for(self, source: Source, name: str, node: NodeId) -> tuple[ImportVm | CloneVm, tuple[Problem, ...]]:
         """Return the request, and the problems of its source."""
