@@ -90,11 +90,15 @@ class CardStyle:
         return QColor("#ffffff") if luminance > 0.1 or not self.scheme.is_dark else self.text
 
 
-def current_style(cached: CardStyle | None, font: QFont) -> CardStyle:
-    """Return a style that was kept, with the texts that it has measured, unless the scheme or the font has changed."""
-    if cached is None or cached.scheme is not colors() or cached.body != font:
-        return CardStyle(colors(), font)
-    return cached
+_style_by_font: dict[str, CardStyle] = {}
+
+
+def current_style(font: QFont) -> CardStyle:
+    """Return the style of a font in the current scheme. It must not be changed, because all widgets share it."""
+    style = _style_by_font.get(font.key())
+    if style is None or style.scheme is not colors():
+        style = _style_by_font[font.key()] = CardStyle(colors(), font)
+    return style
 
 
 class _MeasuredFont(QFont):

@@ -22,7 +22,6 @@ class GraphCard(QAbstractButton):
         self.when_empty = tr("No data yet")
         self._points: list[tuple[float, float]] = []
         self._tone = "accent"
-        self._inks: CardStyle | None = None
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
         self.setCursor(Qt.CursorShape.PointingHandCursor)
@@ -46,7 +45,7 @@ class GraphCard(QAbstractButton):
         return self.title
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        inks = self._inks = current_style(self._inks, self.font())
+        inks = current_style(self.font())
         bounds = QRectF(self.rect())
         row = QRectF(10, 6, bounds.width() - 20, inks.line)
         line_area = QRectF(row.left(), row.bottom() + 4, row.width(), bounds.height() - row.bottom() - 12)

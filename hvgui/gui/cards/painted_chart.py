@@ -25,7 +25,6 @@ from hvgui.gui.cards.card_style import CardStyle, box, current_style
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.painting import Color, smooth_painter
-from hvgui.gui.style.theme import colors
 
 _TO_THE_END = 1_000_000
 _KEYS = {
@@ -79,13 +78,11 @@ class PaintedChart(QWidget):
             self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.current: Any = None
         """The selected item."""
-        self._inks = CardStyle(colors(), self.font())
 
     @property
     def inks(self) -> CardStyle:
         """The current colors and fonts."""
-        self._inks = current_style(self._inks, self.font())
-        return self._inks
+        return current_style(self.font())
 
     # For subclasses
 

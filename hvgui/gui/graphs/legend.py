@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from PySide6.QtCore import QRectF, QSize, Qt
-from PySide6.QtGui import QBrush, QFontMetricsF, QPainter, QPaintEvent, QResizeEvent
+from PySide6.QtCore import QEvent, QRectF, QSize, Qt
+from PySide6.QtGui import QBrush, QFont, QFontMetricsF, QPainter, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.gui.graphs.colors import line_color, stack_color
@@ -38,6 +38,7 @@ class Legend(QWidget):
         super().__init__(parent)
         self._moment = ""
         self._has_title = True
+        self._measure_font()
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
         self.restyle(title, lines)
@@ -62,7 +63,7 @@ class Legend(QWidget):
         self._moment = moment
         for entry, figure in zip(self._entries, figures, strict=True):
             entry.figure = figure
-            entry.widest = max(entry.widest, figure or "", key=self._bold_metrics().horizontalAdvance)
+            entry.widest = max(entry.widest, figure or "", key=self._bold_metrics.horizontalAdvance)
         self._fit()
 
     def figures(self) -> dict[str, str]:
@@ -71,6 +72,19 @@ class Legend(QWidget):
 
     def sizeHint(self) -> QSize:
         return QSize(200, self.height())
+
+    def changeEvent(self, event: QEvent) -> None:
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.FontChange:
+            self._measure_font()
+            self._fit()
+
+    def _measure_font(self) -> None:
+        """Each frame needs these for every entry."""
+        self._font = QFont(self.font())
+        self._bold_font = semibold(self._font)
+        self._metrics = QFontMetricsF(self._font)
+        self._bold_metrics = QFontMetricsF(self._bold_font)
 
     def resizeEvent(self, _event: QResizeEvent) -> None:
         self._fit()
@@ -86,11 +100,11 @@ class Legend(QWidget):
                 self._paint_entry(painter, entry, left, top)
 
     def _paint_entry(self, painter: QPainter, entry: _Entry, left: float, top: float) -> None:
-        _paint_sample(painter, entry, left, top + self._bold_metrics().height() / 2)
+        _paint_sample(painter, entry, left, top + self._bold_metrics.height() / 2)
         name = entry.style.name
         # If the entry is wider than the legend, the name gives way, because a value without its unit would mislead.
         if (lacking := self._width_of(entry) + _MARGIN - self.width()) > 1:
-            metrics = QFontMetricsF(self.font())
+            metrics = self._metrics
             name = metrics.elidedText(name, Qt.TextElideMode.ElideRight, metrics.horizontalAdvance(name) - lacking)
         painter.setPen(self.palette().windowText().color())
         end = self._write(painter, left + _SAMPLE_WIDTH + _GAP, top, name)
@@ -98,19 +112,19 @@ class Legend(QWidget):
 
     def _write(self, painter: QPainter, left: float, top: float, text: str, *, is_bold: bool = False) -> float:
         """Write a text into the row that begins at `top`, and return where it ends."""
-        painter.setFont(semibold(self.font()) if is_bold else self.font())
-        painter.drawText(round(left), round(top + self._bold_metrics().ascent()), text)
+        painter.setFont(self._bold_font if is_bold else self._font)
+        painter.drawText(round(left), round(top + self._bold_metrics.ascent()), text)
         return left + painter.fontMetrics().horizontalAdvance(text)
 
     def _width_of(self, entry: _Entry) -> float:
-        width = _SAMPLE_WIDTH + _GAP + QFontMetricsF(self.font()).horizontalAdvance(entry.style.name)
+        width = _SAMPLE_WIDTH + _GAP + self._metrics.horizontalAdvance(entry.style.name)
         if entry.widest:
-            width += _GAP + self._bold_metrics().horizontalAdvance(entry.widest) + 2
+            width += _GAP + self._bold_metrics.horizontalAdvance(entry.widest) + 2
         return width
 
     def _places(self) -> list[tuple[_Entry, float, float]]:
         """Return each entry with its left and top edge: beside the title if all fit there, or else below it."""
-        metrics = self._bold_metrics()
+        metrics = self._bold_metrics
         entries = [entry for entry in self._entries if entry.figure is not None]
         entries_width = sum(self._width_of(entry) + _BETWEEN_ENTRIES for entry in entries) - _BETWEEN_ENTRIES
         title_end = _MARGIN
@@ -133,11 +147,8 @@ class Legend(QWidget):
 
     def _fit(self) -> None:
         last_top = max((top for _, _, top in self._places()), default=0.0)
-        self.setFixedHeight(round(last_top + self._bold_metrics().height() + 2))
+        self.setFixedHeight(round(last_top + self._bold_metrics.height() + 2))
         self.update()
-
-    def _bold_metrics(self) -> QFontMetricsF:
-        return QFontMetricsF(semibold(self.font()))
 
 
 def _paint_sample(painter: QPainter, entry: _Entry, left: float, middle: float) -> None:

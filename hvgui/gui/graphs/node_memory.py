@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from itertools import chain, islice
 from typing import TYPE_CHECKING
 
 import numpy as np
@@ -63,8 +64,8 @@ class HostMemoryPanel(MetricsPanel):
     def _offer_vms(self) -> None:
         vms = self.bridge.cluster.vms
         here = [vm for vm in self.bridge.cluster.vms_on(self.node) if vm in vms]
-        others = [vm for vm in vms if vms[vm].owner != self.node]
-        for vm in [*here, *others][:_MAX_OFFERED_VMS]:
+        others = (vm.id for vm in vms.values() if vm.owner != self.node)
+        for vm in islice(chain(here, others), _MAX_OFFERED_VMS):
             self.kind.addItem(vm_label(self.bridge.cluster, vms[vm]), int(vm))
         dynamic = next((row for row, vm in enumerate(here) if vms[vm].memory.settings.dynamic), 0)
         self.kind.setCurrentIndex(dynamic if here else 0)

@@ -229,7 +229,6 @@ class _MoveDelegate(QStyledItemDelegate):
         super().__init__(view)
         self._model = model
         self._view = view
-        self._style: CardStyle | None = None
         self.painted: dict[int, MoveRow] = {}
         """What the rows show, by their numbers."""
 
@@ -237,7 +236,7 @@ class _MoveDelegate(QStyledItemDelegate):
         return QSize(0, _row_height(self._view))
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
-        inks = self._style = current_style(self._style, self._view.font())
+        inks = current_style(self._view.font())
         row = self._model.row(index.row())
         self.painted.setdefault(index.row(), row)
         card = QRectF(option.rect).adjusted(0, 0, -2, -_GAP)

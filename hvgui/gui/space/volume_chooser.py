@@ -20,9 +20,8 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.units import format_bytes, format_percent
-from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, faded, text_width, write
+from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, faded, text_width, write
 from hvgui.gui.style.plain_text import without_mnemonic
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label
 from hvgui.gui.widgets.forms.fields import Field, FieldOptions
@@ -209,7 +208,7 @@ class _VolumeCard(QStyledItemDelegate):
     def paint(self, painter: QPainter, _style: QStyleOptionViewItem, index: _Index) -> None:
         chooser = self._chooser()
         option = chooser.options[index.row()]
-        inks = CardStyle(colors(), chooser.font())
+        inks = current_style(chooser.font())
         card = QRectF(chooser.visualRect(index)).adjusted(0, 0, 0, -_GAP)
         painter.save()
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)

@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QApplication, QScrollArea
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.cards.painted_chart import PaintedChart, write
+from hvgui.gui.style import theme
 from hvgui.gui.style.theme import colors
 
 
@@ -97,3 +98,16 @@ def test_context_menu_opens_only_on_an_item(qtbot: QtBot, chart: Squares) -> Non
     ask(by_key, QPoint(0, 0))
     ask(by_mouse, QPoint(10, 10))
     assert places == [chart.mapToGlobal(QPoint(70, 20)), chart.mapToGlobal(QPoint(10, 10))]
+
+
+def test_shared_colors_and_fonts_follow_the_scheme_and_the_font(
+    chart: Squares, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    usual = chart.inks
+    assert chart.inks is usual
+    monkeypatch.setattr(theme, "_current", [theme.DARK])
+    assert chart.inks.scheme is theme.DARK
+    font = chart.font()
+    font.setPointSizeF(3 * font.pointSizeF())
+    chart.setFont(font)
+    assert chart.inks.line > 2 * usual.line

@@ -38,3 +38,14 @@ def test_vm_that_has_left_is_only_named_at_earlier_moments(qtbot: QtBot) -> None
     assert chart.legend.figures() == {"others": "1 GB"}
     chart.read_at(0.0)
     assert chart.legend.figures() == {"others": "1 GB", "A": "1 GB"}
+
+
+def test_legend_grows_with_its_font(qtbot: QtBot) -> None:
+    chart = StackChart()
+    qtbot.addWidget(chart)
+    chart.show_stack(_stack("A"))
+    usual_height = chart.legend.height()
+    font = chart.legend.font()
+    font.setPointSizeF(3 * font.pointSizeF())
+    chart.legend.setFont(font)
+    assert chart.legend.height() > 2 * usual_height

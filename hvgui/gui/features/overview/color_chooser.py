@@ -14,8 +14,8 @@ from PySide6.QtWidgets import QMenu, QToolButton, QWidget
 from hvgui.gui.cards.card_style import (
     LEFT,
     RAMP_SHADES,
-    CardStyle,
     box,
+    current_style,
     text_width,
     write,
 )
@@ -23,7 +23,6 @@ from hvgui.gui.cards.shading import Key, TileColoring
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.painting import smooth_painter
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, with_name
 
@@ -49,7 +48,7 @@ class ColorLegend(QWidget):
         self._key = key
         self._has_squares = has_squares
         self._sized_for = sized_for
-        font = CardStyle(colors(), self.font()).small
+        font = current_style(self.font()).small
         widths = [text_width(font, name) + 24 for _, name in key]
         while sum(widths) > max_width:
             widths.pop()
@@ -60,7 +59,7 @@ class ColorLegend(QWidget):
         self.update()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        inks = CardStyle(colors(), self.font())
+        inks = current_style(self.font())
         edge = inks.border if inks.is_contrast else None
         top = self.height() // 2 - 5
         left = 0

@@ -165,8 +165,7 @@ class OverviewTab(PageGround):
         """Show what has changed while the tab was hidden."""
         super().showEvent(event)
         self.color_chooser.show()
-        is_slow = self.cards.lab.only is None and len(self._view.cluster.vms) > _MANY_VMS
-        if Pacing.is_on and is_slow and not self.cards.placed.cards:
+        if Pacing.is_on and len(self._view.cluster.vms) > _MANY_VMS:
             self._catch_up_soon.start()  # By then, the tab has its final size.
         else:
             self._refresh()

@@ -40,7 +40,6 @@ class JobChip(QAbstractButton):
         self.setAttribute(Qt.WidgetAttribute.WA_Hover)
         self.job: RunningJob | None = None
         self.time_left = ""
-        self._inks: CardStyle | None = None
 
     def show_job(self, job: RunningJob) -> None:
         """Show another job, or the progress of the same."""
@@ -59,8 +58,7 @@ class JobChip(QAbstractButton):
     @property
     def inks(self) -> CardStyle:
         """The colors and fonts."""
-        self._inks = current_style(self._inks, self.font())
-        return self._inks
+        return current_style(self.font())
 
     def width_with_bar(self, bar_lines: int) -> int:
         """Return the width in which the whole name fits beside a bar of this length."""
