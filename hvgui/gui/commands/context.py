@@ -227,7 +227,7 @@ class CommandContext:
     def vms(self) -> tuple[VmId, ...]:
         """The selected VMs."""
         if self._vms is None:
-            self._vms = tuple(ref.vm for ref in self._by_kind.get(Kind.VM, ()))
+            self._vms = tuple(map(attrgetter("number"), self._by_kind.get(Kind.VM, ())))
         return self._vms
 
     def rehearse(self, requests: tuple[Request, ...] = ()) -> None:

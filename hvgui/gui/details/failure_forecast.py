@@ -215,7 +215,7 @@ class FailureForecast(QObject):
         return (
             self._node,
             [(node.state, node.service) for node in cluster.nodes.values()],
-            [(vm.owner, vm.state) for vm in cluster.vms.values()],
+            self._view.owners_and_states(),
             (list(cluster.links.values()), list(cluster.paths.values()), list(cluster.luns.values())),
             list(cluster.sans.values()),
         )

@@ -115,7 +115,7 @@ class ClusterView(QObject):
         self.incidents = Incidents(bridge, self)
         self.last_look = LastLook(bridge.session.path)
         self._gathered = GatheredVms(self)
-        self._haystacks: dict[VmId, tuple[VirtualMachine, str]] = {}
+        self._haystacks: dict[VmId, str] = {}
         self._indexing = Slices("index VMs", self)
         self._begin()
         self._new = Refresh()
@@ -379,16 +379,19 @@ class ClusterView(QObject):
             return False
         return before != vm and replace(before, disks=vm.disks, assigned_bytes=vm.assigned_bytes) == vm
 
+    def owners_and_states(self) -> tuple[dict[VmId, NodeId], dict[VmId, VmState]]:
+        """Return where each VM is and in which state. This is much quicker than going through the records."""
+        return self._owners.copy(), self._state_of.copy()
+
     def haystack(self, vm: VmId) -> str:
         """Return the text that the filter searches for a VM: name, owner, state, site and tags in lowercase."""
+        if vm in self._haystacks:
+            return self._haystacks[vm]
         record = self.cluster.vms[vm]
-        cached = self._haystacks.get(vm)
-        if cached is not None and cached[0] is record:
-            return cached[1]
         owner = self.cluster.nodes[record.owner]
         state = vm_status(self.cluster, record)
         words = "\n".join((record.name, owner.name, state, owner.place, *record.tags)).casefold()
-        self._haystacks[vm] = (record, words)
+        self._haystacks[vm] = words
         return words
 
     def _note_vm(self, vm: VirtualMachine) -> None:
@@ -396,10 +399,9 @@ class ClusterView(QObject):
         for node in (vm.owner, self._owners.get(vm.id, vm.owner)):
             self.vm_revisions[node] = self.bridge.revision
         if self._has_only_new_usage(vm):
-            if (cached := self._haystacks.get(vm.id)) is not None and cached[0] is before:
-                self._haystacks[vm.id] = (vm, cached[1])
             self._new.metrics = True
             return
+        self._haystacks.pop(vm.id, None)
         self._new.vms.add(vm.id)
         self._has_vm_changed = True
         if before is None or before.name != vm.name:

@@ -44,13 +44,21 @@ def _compares(value: FactValue, sign: str, number: float, unit: float) -> bool:
     return number <= value.amount / unit < number + 1
 
 
+def may_find_fact(text: str) -> bool:
+    """Return whether `fact_found_by` can match this text in any VM."""
+    return _is_address(text) or len(text) >= _MIN_SYSTEM_LETTERS
+
+
+def _is_address(text: str) -> bool:
+    return "." in text or ":" in text
+
+
 def fact_found_by(vm: VirtualMachine, text: str) -> str:
     """Return the fact that plain search text matches: "ip", "vlan", "os", or "" for none.
 
     Such text is usually part of a VM's name, so "01" or "server" must not match every address or system.
     """
-    is_address = "." in text or ":" in text
-    if is_address and vm.is_running and any(text in address for address in vm.reported.addresses or ()):
+    if _is_address(text) and vm.is_running and any(text in address for address in vm.reported.addresses or ()):
         return "ip"
     if len(text) < _MIN_SYSTEM_LETTERS:
         return ""

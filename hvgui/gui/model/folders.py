@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.model.fact_search import fact_found_by, fits_fact
+from hvgui.gui.model.fact_search import fact_found_by, fits_fact, may_find_fact
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.style.translate import tr
@@ -296,6 +296,12 @@ class SearchFilter(msgspec.Struct, frozen=True):
     def is_live(self) -> bool:
         """Whether its results change with the measurements."""
         return any(field in VM_FACTS and VM_FACTS[field].is_live for field, _ in self.terms)
+
+    def fits_each(self, view: ClusterView, vms: list[VmId]) -> list[bool]:
+        """Return `fits_vm` for each VM. This is quicker for the first letters, which thousands of VMs may match."""
+        if self.terms or may_find_fact(self.anywhere):
+            return [self.fits_vm(view, vm) for vm in vms]
+        return [self.anywhere in haystack for haystack in map(view.haystack, vms)]
 
     def fits_vm(self, view: ClusterView, vm: VmId) -> bool:
         """Return whether a VM matches."""

@@ -247,8 +247,15 @@ def is_branch(kind: Kind) -> bool:
     return kind <= Kind.EVENTS or kind is Kind.SWITCHES
 
 
+def are_all_vms(refs: Iterable[Ref]) -> bool:
+    """Return whether there are VMs, and nothing else. This is fast for thousands."""
+    return set(map(attrgetter("kind"), refs)) == {_VM}
+
+
 def existing_refs(cluster: Cluster, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
     """Return the objects that still exist. This is fast, because thousands are checked after every change."""
+    if are_all_vms(refs) and all(map(cluster.vms.__contains__, map(attrgetter("number"), refs))):
+        return refs
     records = {kind: table_of(cluster) for kind, table_of in _RECORDS.items()}
     nothing: Mapping[Any, Record] = {}
     return tuple(ref for ref in refs if ref[1] in records.get(ref[0], nothing) or exists(cluster, ref))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 from collections.abc import Iterator
-from functools import lru_cache, partial
+from functools import lru_cache
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import San
@@ -181,22 +181,25 @@ class Inventory:
 
     def things_differ(self) -> bool:
         """Return whether LUNs, volumes, servers or links were added, removed or renamed since the tree was built."""
-        return self._named_things() != self._things
+        return self._named_things(self._switch_names()) != self._things
 
-    def _named_things(self) -> tuple[object, ...]:
+    def _switch_names(self) -> list[str]:
+        return [switch.name for switch in every_switch(self._cluster_view.cluster)]
+
+    def _named_things(self, switches: list[str]) -> tuple[object, ...]:
         cluster = self._cluster_view.cluster
         luns = tuple((lun.id, lun.name) for lun in cluster.luns.values())
         sans = tuple((san.id, san.place) for san in cluster.sans.values())
         volumes = tuple((volume.id, volume.name) for volume in cluster.volumes.values())
         nodes = tuple((node.id, node.name, node.place, node.is_member) for node in cluster.nodes.values())
-        switches = tuple(switch.name for switch in every_switch(cluster))
         folders = self._cluster_view.folders
         arranged = (tuple(folders.folders.values()), tuple(folders.searches.values()))
         return (cluster.has_shared_volumes, sans, luns, volumes, nodes, tuple(cluster.links), switches, arranged)
 
     def branches(self) -> Branches:
         """Return the current structure of the tree."""
-        self._things = self._named_things()
+        switches = self._switch_names()
+        self._things = self._named_things(switches)
         children: dict[int, list[int]] = {
             tree_key(Ref(Kind.CLUSTER)): [
                 tree_key(Ref(kind))
@@ -208,7 +211,7 @@ class Inventory:
         self._add_vms(children)
         self._add_storage(children)
         self._add_networks(children)
-        self._add_switches(children)
+        self._add_switches(children, switches)
         return Branches(children)
 
     def _ordered(self) -> list[VmId]:
@@ -298,10 +301,10 @@ class Inventory:
         children[tree_key(place)] = shown + inside[above]
         return bool(children[tree_key(place)])
 
-    def _match_each(self, vms: list[VmId]) -> Iterator[bool]:
+    def _match_each(self, vms: list[VmId]) -> list[bool]:
         if self._cluster_view.folders.folders:
-            return map(self._passes, vms)
-        return map(partial(self._wanted.fits_vm, self._cluster_view), vms)
+            return [self._passes(vm) for vm in vms]
+        return self._wanted.fits_each(self._cluster_view, vms)
 
     def _passes(self, vm: VmId) -> bool:
         """Return whether a VM or the name of an enclosing folder matches the filter."""
@@ -349,10 +352,9 @@ class Inventory:
                 children[networks[-1]] = [tree_key(ref) for _, ref in links]
         children[tree_key(Ref(Kind.NETWORKS))] = networks
 
-    def _add_switches(self, children: dict[int, list[int]]) -> None:
-        names = sorted((switch.name for switch in every_switch(self._cluster_view.cluster)), key=name_key)
+    def _add_switches(self, children: dict[int, list[int]], names: list[str]) -> None:
         children[tree_key(Ref(Kind.SWITCHES))] = [
-            tree_key(switch_ref(name)) for name in names if self._name_matches(name)
+            tree_key(switch_ref(name)) for name in sorted(names, key=name_key) if self._name_matches(name)
         ]
 
     def _name_matches(self, name: str) -> bool:

@@ -225,7 +225,9 @@ class LabControls(QObject):
         panes = self._window.panes
         if bridge is None or panes is None:
             return
-        self._drop_deleted_selection()
+        # Thousands of selected VMs aren't searched at every refresh: `_on_cluster_changed` knows when one is deleted.
+        if refresh.replaced or len(self.context.vms()) < len(self.context.refs):
+            self._drop_deleted_selection()
         if refresh.vms or refresh.nodes or refresh.things or refresh.ended_tasks:
             self.registry.checker.look_at(refresh.vms)
             self._update_commands_soon.start()

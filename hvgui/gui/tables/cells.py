@@ -190,6 +190,8 @@ def selected_spans(selection: QItemSelectionModel) -> Iterator[tuple[QModelIndex
 
 def runs_of(rows: set[int]) -> Iterator[tuple[int, int]]:
     """Return the first and the last of each run of consecutive rows."""
+    if rows and max(rows) - min(rows) + 1 == len(rows):  # As after Ctrl+A.
+        return iter([(min(rows), max(rows))])
     firsts = sorted(row for row in rows if row - 1 not in rows)
     lasts = sorted(row for row in rows if row + 1 not in rows)
     return zip(firsts, lasts, strict=True)

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from operator import attrgetter
 from typing import Any
 
 from PySide6.QtCore import QMimeData, QObject
 
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
-from hvgui.gui.model.objects import Kind, Ref, record_of, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, are_all_vms, record_of, vm_ref
 from hvgui.gui.style.translate import vm_count_text
 from hvgui.gui.tables.table_model import TableKind, TableModel
 from hvgui.gui.tables.tree_model import vms_as_mime
@@ -43,8 +44,8 @@ class RecordTable(TableModel):
 
     def record(self, row: Ref) -> Any:
         """Return a row's record. For a disk, this is its VM and the disk itself."""
-        if row[0] is _VM:  # There are thousands of them.
-            return self._cluster_view.cluster.vms.get(row[1])  # type: ignore[call-overload]  # `row.vm` takes 5 times as long
+        if row.kind is _VM:
+            return self._cluster_view.cluster.vms.get(row.vm)
         if row.kind is Kind.DRIVE:
             return self._cluster_view.cluster.pool.drive(*row.drive)
         if row.kind is not Kind.DISK:
@@ -54,6 +55,11 @@ class RecordTable(TableModel):
         if vm is None:
             return None
         return next(((vm, disk) for disk in vm.disks if disk.slot == slot), None)
+
+    def records(self, rows: list[Ref]) -> Iterable[Any]:
+        if are_all_vms(rows):  # There are thousands of them.
+            return map(self._cluster_view.cluster.vms.get, map(attrgetter("number"), rows))
+        return super().records(rows)
 
     def show_scope(self, scope: Scope) -> None:
         """Show the objects that a function returns. A hidden table does this once it is shown."""

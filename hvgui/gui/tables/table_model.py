@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Hashable, Iterable
 from functools import partial
-from itertools import count
+from itertools import count, repeat
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -45,6 +45,8 @@ class TableModel(QStandardItemModel):
 
     def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
         super().__init__(0, len(kind.columns), parent)
+        # Qt has connected it to a search for items to report, which would visit every changed cell and find none.
+        self.dataChanged.disconnect()
         self.kind = kind
         self.columns = kind.columns
         self.world = world
@@ -68,6 +70,10 @@ class TableModel(QStandardItemModel):
     def record(self, row: Any) -> Any:
         """Return the record for the columns, or None if it no longer exists."""
         return row
+
+    def records(self, rows: list[Any]) -> Iterable[Any]:
+        """Return the `record` of each row."""
+        return map(self.record, rows)
 
     def passes(self, row: Any) -> bool:
         """Return whether a row matches the filter."""
@@ -193,10 +199,8 @@ class TableModel(QStandardItemModel):
         """Return the sort key of each row. Rows with None come first."""
         column = self.columns[self._sorted_by or 0]
         world = self.world
-        record = self.record
-        value = column.value
         order = column.order
-        values = [value(world, record(row)) for row in rows]
+        values = list(map(column.value, repeat(world), self.records(rows)))
         if order is None:
             return values
         return [None if cell_value is None else order(cell_value) for cell_value in values]
@@ -230,6 +234,8 @@ class TableModel(QStandardItemModel):
         positions = [position for position, key in enumerate(keys) if key is not None]
         positions.sort(key=keys.__getitem__, reverse=self._descending)
         filled = [rows[position] for position in positions]
+        if len(filled) == len(rows):
+            return filled
         empty = [row for row, key in zip(rows, keys, strict=True) if key is None]
         return filled + empty if self._descending else empty + filled
 

@@ -127,8 +127,13 @@ class TableView(QTreeView):
         """The selected rows in their order."""
         rows = self._model.rows
         spans = selected_spans(self.selectionModel())
-        numbers = sorted({number for _, first, last in spans for number in range(first, last + 1)})
-        return tuple(rows[number] for number in numbers if number < len(rows))
+        chosen: list[Any] = []
+        end = 0
+        for first, last in sorted((first, last) for _, first, last in spans):
+            # Ranges may overlap.
+            chosen += rows[max(first, end) : last + 1]
+            end = max(end, last + 1)
+        return tuple(chosen)
 
     def selectAll(self) -> None:
         """Select all rows as one range, which is faster than Qt's implementation."""

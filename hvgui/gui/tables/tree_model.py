@@ -81,6 +81,7 @@ class TreeModel(QStandardItemModel):
 
     def __init__(self, cluster_view: ClusterView, parent: QObject | None = None) -> None:
         super().__init__(0, 2, parent)
+        self.dataChanged.disconnect()  # For the same reason as in `TableModel`.
         self.cluster_view = cluster_view
         self._inventory = Inventory(cluster_view)
         self._branches: Branches = self._inventory.branches()

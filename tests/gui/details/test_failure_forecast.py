@@ -1,16 +1,22 @@
 """The card on a VM's page that says what the failure of its node would do."""
 
 import json
+from concurrent.futures import Future
 from pathlib import Path
 
+import pytest
+from msgspec.structs import replace
+
 from hvgui import Lab
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Unwatched
-from hvgui.gui.details.failure_forecast import failure_forecast_of, node_forecast_of
+from hvgui.gui.details.failure_forecast import FailureForecast, failure_forecast_of, node_forecast_of
+from hvgui.gui.model.objects import node_ref
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.nodes.failures import CrashNode
 from small_cluster import small_record, small_vm
@@ -62,3 +68,21 @@ def test_pages_name_the_vm_for_which_the_memory_is_too_little() -> None:
 
     assert node_forecast_of(world.cluster, outcome).why == "Afterward, the other nodes don't have enough memory."
     assert failure_forecast_of(world.cluster, vms[0], outcome).verdict.endswith("but VM01 stays offline")
+
+
+@pytest.mark.parametrize("change", [{"state": VmState.PAUSED}, {"owner": 2}])
+def test_result_is_dropped_when_another_vm_changes(qtbot, office_facts, office_bridge, stand_in, change) -> None:
+    trial = Future()
+    trial.set_result("No trial was possible.")
+    stand_in.try_case = lambda _case: trial
+    forecast = FailureForecast(office_facts, office_facts)
+    forecast.of(node_ref(0))
+    forecast._query.hurry()
+    qtbot.waitUntil(lambda: office_bridge.tick() or forecast.of(node_ref(0)).why == "No trial was possible.")
+
+    vm = next(vm for vm in stand_in.cluster.vms.values() if vm.owner == 1 and vm.is_running)
+    stand_in.put(replace(vm, **change))
+    office_bridge.tick()
+
+    assert forecast.of(node_ref(0)).verdict.endswith("...")
+    forecast.stop()

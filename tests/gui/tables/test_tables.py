@@ -8,7 +8,7 @@ from functools import partial
 import msgspec
 import numpy as np
 import pytest
-from PySide6.QtCore import QPersistentModelIndex, QPoint, Qt
+from PySide6.QtCore import SIGNAL, QItemSelection, QItemSelectionModel, QPersistentModelIndex, QPoint, Qt
 from PySide6.QtTest import QAbstractItemModelTester
 from PySide6.QtWidgets import QApplication, QStyle, QTreeView
 from pytestqt.qtbot import QtBot
@@ -215,6 +215,21 @@ def test_columns_follow_the_size_of_text_and_give_way_to_the_one_that_takes_the_
     again.resize(8 * usual_width, 100)
     again.show()
     assert again.columnWidth(0) == usual_width
+
+
+def test_overlapping_ranges_choose_each_row_once_and_in_order(qtbot: QtBot, office_facts: ClusterView) -> None:
+    table = _vm_table(office_facts)
+    view = TableView(table)
+    qtbot.addWidget(view)
+    ranges = QItemSelection()
+    for first, last in ((9, 9), (2, 6), (3, 4), (6, 7)):
+        ranges.select(table.index(first, 0), table.index(last, table.columnCount() - 1))
+    view.selectionModel().select(ranges, QItemSelectionModel.SelectionFlag.Select)
+    assert view.chosen_rows() == tuple(table.rows[number] for number in (2, 3, 4, 5, 6, 7, 9))
+
+
+def test_qt_does_not_search_changed_cells_for_items(office_facts: ClusterView) -> None:
+    assert not RecordTable(VM_TABLE, office_facts).receivers(SIGNAL("dataChanged(QModelIndex,QModelIndex,QList<int>)"))
 
 
 def test_nothing_acts_on_rows_that_a_filter_hides(qtbot: QtBot, office_facts: ClusterView) -> None:

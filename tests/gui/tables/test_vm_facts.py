@@ -94,6 +94,14 @@ def test_filter_and_palette_find_the_same(office_facts: ClusterView, wanted: str
     assert [title for title in titles if title in {vm.name for vm in vms.values()}] == names.split()
 
 
+def test_the_trees_quick_filter_finds_what_each_vm_matches(office_facts: ClusterView) -> None:
+    vms = list(office_facts.cluster.vms)
+    for wanted in ("e", "sq", "0.", "::", "ubu", "ubuntu", "vlan 20", "ip:10.7.0.1", "e node:elm"):
+        search = SearchFilter.read(wanted)
+        expected = [search.fits_vm(office_facts, vm) for vm in vms]
+        assert search.fits_each(office_facts, vms) == expected, wanted
+
+
 def test_every_fact_can_be_sorted_although_some_are_unknown(office_facts: ClusterView) -> None:
     table = table_of(office_facts, "")
     for column, largest in {"uptime": "ERP", "vlan": "WEB", "checkpoints": "FILES", "ip": "MAIL"}.items():

@@ -13,7 +13,7 @@ from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.details.pane import DetailsPane
 from hvgui.gui.details.state_line import StateLine, state_line
 from hvgui.gui.details.status_line import StatusLine
-from hvgui.gui.model.objects import Kind, Ref, existing_refs
+from hvgui.gui.model.objects import Kind, Ref, are_all_vms, existing_refs
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.tree_text import cell_icon, cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -274,7 +274,7 @@ class ObjectHeader(QWidget):
 
     def show_many(self, cluster_view: ClusterView, refs: tuple[Ref, ...]) -> None:
         """Show several selected objects."""
-        are_vms = all(ref.kind is Kind.VM for ref in refs)
+        are_vms = are_all_vms(refs)
         if are_vms:
             self._icon.show_tone("accent", "device-desktop")
             self._name.show_message(vm_count_text(len(refs)))

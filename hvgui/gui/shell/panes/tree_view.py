@@ -176,9 +176,9 @@ class Tree(QTreeView):
 
     def _expandable_children(self, key: int, index: QModelIndex) -> list[int]:
         """Return the keys that can be expanded. VMs never can, and they come last."""
-        rows = [child for _, child in self._model.rows_below(index, 0, self._model.rowCount(index) - 1)]
         if ref_of(key).kind is Kind.NODE:
             return []
+        rows = (child for _, child in self._model.rows_below(index, 0, self._model.rowCount(index) - 1))
         return list(takewhile(lambda child: ref_of(child).kind is not Kind.VM, rows))
 
     def open_at(self, keys: list[int]) -> None:
