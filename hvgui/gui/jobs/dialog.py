@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Collection
 from functools import partial
 from typing import Any, Generic, TypeVar, cast
@@ -21,6 +22,7 @@ from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.keys import HistoryKeys
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.copy_powershell import NO_COMMANDS
 from hvgui.gui.widgets.dialogs import Page, anyway
@@ -33,6 +35,8 @@ from hvgui.requests.core.request import Request, vm_name
 J = TypeVar("J", bound=Job[Any])
 
 _COMMANDS_UNKNOWN = "The commands are only known for what you have started since the lab was opened."
+_SLOW_DRAW_SECONDS = 0.008
+"""After graphs that took longer, the answer follows in another turn of the event loop."""
 
 
 class JobDialog(GraphDialog, Generic[J]):
@@ -58,6 +62,7 @@ class JobDialog(GraphDialog, Generic[J]):
         """The draft and the forecast that `_rating` belongs to."""
         self._fixes: dict[str, Fix | None] = {}
         """The remedies for the shown draft, by the code of their problem."""
+        self._answer_soon = soon("show answer", self, self._show_answer)
         self.guess = GuessLine(context, self.answer)
         self.answer.add_below_outcome(self.guess)
         self.buttons = JobButtons(self)
@@ -151,8 +156,12 @@ class JobDialog(GraphDialog, Generic[J]):
     def redraw(self) -> None:
         if not self._can_show_job:
             return
+        began = time.thread_time()
         self.draw()
-        self._show_answer()
+        if Pacing.is_on and self.isVisible() and time.thread_time() - began > _SLOW_DRAW_SECONDS:
+            self._answer_soon.start()
+        else:
+            self._show_answer()
 
     def _on_change(self) -> None:
         """The buttons follow at once, so that a click never meets an outdated one. The graphs can wait."""
@@ -195,6 +204,8 @@ class JobDialog(GraphDialog, Generic[J]):
             self._what_was_checked = draft.what_was_checked(self.job.cluster)
 
     def _show_answer(self) -> None:
+        if not self._can_show_job:
+            return
         brief = self._current_brief()
         if brief.rating is not self._rating:
             self._rating = brief.rating

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import dataclass
+from functools import cached_property
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -52,7 +53,7 @@ class Draft:
     confirmation_text: str = ""
     """What the confirmation of a real step proposes in its field."""
 
-    @property
+    @cached_property
     def problems(self) -> tuple[Problem, ...]:
         """The problems of all checks."""
         return tuple(problem for check in self.checks for problem in check.problems)

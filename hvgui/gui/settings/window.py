@@ -464,7 +464,10 @@ def settings_window(context: CommandContext, refs: tuple[Ref, ...], page_id: str
             if page_id:
                 window.show_page(page_id)
             return window
-    window = SettingsWindow(Subject(context, refs, correcting))
+    subject = Subject(context, refs, correcting)
+    if not subject.is_one:
+        yield None  # Going through a selection of thousands is enough for one step.
+    window = SettingsWindow(subject)
     yield window
     yield from window.import_pages()
     if page_id not in window.listed:

@@ -154,6 +154,10 @@ class CompareWindow(FormDialog):
         else:
             page = self._comparison()
         yield
+        if isinstance(page, MigrationComparison):
+            page.ask()
+        self.adopt(page, page.answer)
+        yield
         self.show_page(page)
         previous.answer.deleteLater()
         previous.deleteLater()

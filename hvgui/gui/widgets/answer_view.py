@@ -32,7 +32,7 @@ class FittedArea(ScrollArea):
         super().__init__(parent, scrolls_sideways=False)
         self._contents = contents
         self._max_lines = max_lines
-        holder = QWidget(self)
+        holder = QWidget(self.viewport())
         holder.setLayout(vbox(contents, spring(0), margins=0, spacing=0))
         self.set_content(holder)
         self.setFixedHeight(0)
@@ -62,9 +62,11 @@ class DetailLinks(QWidget):
         self._wrapped_links = hbox(spring(0), spacing=_LINK_GAP)
         self.row = hbox(self._links, spring(0), spacing=_LINK_GAP)
         self.lines = selectable(WrappedLabel(parent=self, name="answer details"))
-        self._area = FittedArea(self.lines, self)
-        self._area.hide()
-        self.setLayout(vbox(self.row, self._wrapped_links, self._area, margins=0, spacing=4))
+        self.lines.hide()
+        self._area: FittedArea | None = None
+        """Built when a link is first clicked, so that dialogs open sooner."""
+        self._column = vbox(self.row, self._wrapped_links, margins=0, spacing=4)
+        self.setLayout(self._column)
 
     def show_details(self, details: Sequence[Detail]) -> None:
         """Show a link for each detail. The open one stays open if it's still among them."""
@@ -106,8 +108,13 @@ class DetailLinks(QWidget):
     def _show_open(self) -> None:
         shown = next((detail for detail in self._details if detail.link == self._open), Detail("", ()))
         self.lines.setText(_as_list(shown))
-        self._area.setVisible(bool(shown.lines))
-        self._area.fit()
+        if shown.lines and self._area is None:
+            self._area = FittedArea(self.lines, self)
+            self._column.addWidget(self._area)
+            self.lines.show()
+        if self._area is not None:
+            self._area.setVisible(bool(shown.lines))
+            self._area.fit()
         for link, detail in zip(self.links, self._details, strict=False):
             link.setAccessibleDescription(self.lines.text() if detail.link == self._open else "")
 

@@ -88,6 +88,14 @@ class GraphDialog(SecondaryWindow):
         self.resize(self.opening_size)
         shrink_to_screen(self)
 
+    def adopt(self, page: Page, answer: AnswerView) -> None:
+        """Give a page and its answer their final parents and their style, so that `replace_contents` needn't."""
+        page.setParent(self.form_area.viewport())
+        answer.setParent(self._right_side)
+        for widget in (page, answer):
+            widget.hide()
+            widget.ensurePolished()
+
     def replace_contents(self, page: Page, answer: AnswerView) -> None:
         """Show another page with its answer. The previous ones stay hidden children of the dialog."""
         self.form_area.takeWidget()

@@ -17,6 +17,7 @@ from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps, built
 from hvgui.gui.commands.planning import CommandPlan, requests_for
+from hvgui.gui.model.scheduling import STEPS
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr
@@ -149,10 +150,10 @@ class RequestQuestion(QuestionDialog):
         if vms:
             VmWatch(self, context, vms)
 
-    def show_plan(self, plan: CommandPlan) -> None:
+    def showing_plan(self, plan: CommandPlan) -> Iterator[None]:
         """Begin with requests that have just been checked. The question then stays as it was asked."""
         self._is_checked = True
-        self.review.show_plan(plan)
+        yield from self.review.showing_plan(plan)
 
     def setVisible(self, visible: bool) -> None:
         """Check the requests, unless that was done."""
@@ -182,8 +183,10 @@ def confirmation(command: Command, plan: CommandPlan, context: CommandContext, p
 def building_confirmation(
     command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget | None = None
 ) -> Steps:
-    """Build a `confirmation`. Summing up thousands of warnings is a step of its own."""
+    """Build a `confirmation`. With thousands of objects, this takes several steps."""
     refs = chosen(command, context)
+    if len(refs) > STEPS:
+        yield None  # The turn that has ended the checks is long enough.
     option = None
     if command.option is not None:
         option = check_box("confirm option", tr(command.option[0]), False)
@@ -206,7 +209,7 @@ def building_confirmation(
     question.review.skips_refused = True
     _forecast_if_followed(question)
     yield question
-    question.show_plan(plan)
+    yield from question.showing_plan(plan)
     # Space may be meant for the clock, so it must not select the option.
     question.setFocus()
     return question

@@ -13,7 +13,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.planning import CommandPlan, Planning, does_damage
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.consequences import rated_consequences
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling import STEPS, Slices
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
@@ -128,7 +128,7 @@ class RequestReview(QObject):
         except ValueError as error:
             self._refuse_incomplete(sentence(error))
             return
-        self.show_plan(planning.plan)
+        yield from self.showing_plan(planning.plan)
 
     def _refuse_unreadable(self, unreadable: Sequence[Field[Any]]) -> None:
         self._mark_fields({field: field.why_unread() for field in unreadable})
@@ -153,8 +153,11 @@ class RequestReview(QObject):
         self.refusal = brief.sentence
         self._show(brief)
 
-    def show_plan(self, plan: CommandPlan) -> None:
-        """Show the result of a check."""
+    def showing_plan(self, plan: CommandPlan) -> Iterator[None]:
+        """Show the result of a check. Summing up thousands of warnings is a step of its own."""
+        warnings = _summed_up(map(_remark_of, plan.warnings))
+        if len(plan.going) > STEPS:
+            yield
         refusals = [problem for _, problem in plan.staying]
         self._mark_fields({field: _sentences_about(field, refusals) for field in self.fields})
         if refusals and not (self.skips_refused and plan.going):
@@ -167,20 +170,20 @@ class RequestReview(QObject):
         self.plan = plan
         self.ready = tuple(request for request, _ in plan.going)
         self.refusal = ""
-        remarks = self._remarks_on(plan)
+        remarks = self._remarks_on(plan, warnings)
         if self.forecast is not None and self.ready:
             self._ask_for_forecast(self.forecast, remarks)
         else:
             self._show(self._brief_of(remarks))
 
-    def _remarks_on(self, plan: CommandPlan) -> list[Remark]:
+    def _remarks_on(self, plan: CommandPlan, warnings: list[Remark]) -> list[Remark]:
         """Return what is lost, the objects that are left out, and the warnings."""
         if not plan.going:
             return []
         return [
             *rated_consequences(self._context.cluster, self.ready),
             *_summed_up(Remark(Rating.WARNING, str(problem)) for _, problem in plan.staying),
-            *_summed_up(map(_remark_of, plan.warnings)),
+            *warnings,
             *self.remarks(),
         ]
 
@@ -264,7 +267,10 @@ def _remark_of(warning: Problem) -> Remark:
 
 
 def _summed_up(remarks: Iterable[Remark]) -> list[Remark]:
-    worst_first = sorted(dict.fromkeys(remarks), key=lambda remark: -remark.rating.rank)
+    """Return the first few of what may be thousands of remarks, the bad ones first, and how many more there are."""
+    distinct = {remark.text: remark for remark in remarks}.values()
+    worst_first = [remark for remark in distinct if remark.rating is Rating.BAD]
+    worst_first += [remark for remark in distinct if remark.rating is not Rating.BAD]
     more = len(worst_first) - _MAX_REMARKS
     if more <= 0:
         return worst_first

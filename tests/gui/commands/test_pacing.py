@@ -17,6 +17,7 @@ from PySide6.QtWidgets import QApplication, QDialog, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
 import hvgui
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard
@@ -27,6 +28,7 @@ from hvgui.gui.features.overview import tab as overview_tab
 from hvgui.gui.features.vms.import_vm import plan as import_plan
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.jobs import dialog as job_dialog
 from hvgui.gui.model import scheduling
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import Refresh
@@ -57,6 +59,7 @@ OTHER_DIALOGS = (
     "cluster.add-node",
     "cluster.balance",
     "cluster.compare",
+    "cluster.settings",
     "cluster.status-report",
     "failure.simulate",
     "disk-file.new",
@@ -335,6 +338,22 @@ def test_first_frame_draws_only_some_small_cards(
     assert 0 < len(drawn) < 32
     cards.show()
     qtbot.waitUntil(lambda: len(set(drawn)) == 64 and not cards.is_animating)
+
+
+@pytest.mark.thorough
+def test_answer_follows_slow_graphs_in_a_later_turn(
+    qtbot: QtBot, paced: MainWindow, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    paced.registry.give(BY_ID["vm.memory"])
+    finish_assemblies()
+    (dialog,) = _shown(paced)
+    monkeypatch.setattr(job_dialog, "_SLOW_DRAW_SECONDS", -1.0)
+    monkeypatch.setattr(dialog, "brief", lambda: Brief("Another answer."))
+    monkeypatch.setattr(dialog, "redraw_soon", lambda *_: None)
+    dialog._redraw_timer.stop()
+    dialog.redraw()
+    assert dialog.answer.brief.sentence != "Another answer."
+    qtbot.waitUntil(lambda: dialog.answer.brief.sentence == "Another answer.")
 
 
 @pytest.mark.thorough

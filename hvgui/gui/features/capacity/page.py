@@ -93,6 +93,7 @@ class CapacityPage(QWidget):
         # The picture is filled in its final place, because Qt would style everything in it again after a move.
         picture = QWidget(sheet)
         self.answer = AnswerView(sheet, "capacity answer", picture)
+        yield
         self._column = QWidget(picture)
         self.cards = [ResourceCard(key, tr(title), self._column) for key, title in _CARDS.items()]
         self.room = RoomCard(self._column)

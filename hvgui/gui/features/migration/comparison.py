@@ -58,7 +58,6 @@ class MigrationComparison(AnswerPage):
             if ended is not None and side.kind is ended.kind:
                 side.choose(ended.id)
             side.source_chosen.connect(self.redraw)
-        self.ask()
 
     def _best_target(self) -> NodeId | None:
         cluster = self._bridge.cluster

@@ -27,6 +27,8 @@ from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import ResetVm, TurnOffVm
 
+_HARD_STOPS = (TurnOffVm, ResetVm)
+
 
 def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
     """Return what would be lost, and a warning if no vote would be left to spare."""
@@ -44,7 +46,7 @@ def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Re
 
 
 def _lost_connections(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
-    vms = [cluster.vms.get(request.vm) for request in requests if isinstance(request, TurnOffVm | ResetVm)]
+    vms = [cluster.vms.get(request.vm) for request in requests if isinstance(request, _HARD_STOPS)]
     count = sum(vm.clients.connections for vm in vms if vm is not None and vm.is_running)
     if not count:
         return []

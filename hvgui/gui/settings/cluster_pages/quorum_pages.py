@@ -77,6 +77,7 @@ class QuorumPage(SettingsPage[Cluster]):
         self.disk = choice(
             "disk witness", tr("Disk witness"), witness_lun(cluster), _disks(cluster), disabled_reason=no_disk
         )
+        yield
         self.share = text(
             "share witness",
             tr("File share witness"),

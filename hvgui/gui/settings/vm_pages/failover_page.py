@@ -63,7 +63,8 @@ class FailoverPage(VmPage):
             lambda _: False,
             note=tr("Gives the VM a role in the cluster, so that it can migrate and fail over."),
         )
-        for add in (self._add_general, self._add_failover, self._add_failback, self._add_advanced):
+        yield from self._add_general()
+        for add in (self._add_failover, self._add_failback, self._add_advanced):
             add()
             yield
 
@@ -86,13 +87,14 @@ class FailoverPage(VmPage):
         field.control.setMaximumHeight(_OWNERS_HEIGHT)
         return field
 
-    def _add_general(self) -> None:
+    def _add_general(self) -> Iterator[None]:
         self.preferred = self.setting(
             self._owner_list("preferred owners", tr("Preferred owners"), self.first.preferred_owners, ordered=True),
             tr("preferred owners"),
             lambda vm: vm.preferred_owners,
             topic=Topic.PREFERRED_OWNERS,
         )
+        yield
         self.auto_start = self.setting(
             check_box("auto start", tr("A&uto start"), True, disabled_reason=self._why_unclustered),
             tr("auto start"),
@@ -112,6 +114,7 @@ class FailoverPage(VmPage):
             lambda vm: vm.priority if vm.priority is not Priority.NO_AUTO_START else Priority.MEDIUM,
             note=tr("VMs with high priority are placed and started first."),
         )
+        yield
         order = Explanation(tr("Preferred owners, in order of preference"), role="")
         self.card(
             tr("General"),
@@ -122,6 +125,7 @@ class FailoverPage(VmPage):
             self.auto_start,
             self.priority,
         )
+        yield
 
     def _add_failover(self) -> None:
         usual = default_failures(self.cluster)

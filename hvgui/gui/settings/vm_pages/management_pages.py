@@ -265,7 +265,7 @@ class ClientsPage(VmPage):
             return tr("{rate} Mbit/s to 1 client", rate=f"{video.bytes_per_second / _BYTES_IN_MEGABIT:g}")
         return counted(vm.clients.connections, "{count} client", "{count} clients")
 
-    def build(self) -> None:
+    def build(self) -> Iterator[None]:
         self.connections = self.setting(
             number("connections", tr("&Connections"), 0, (0, 1_000_000)),
             tr("connections"),
@@ -307,7 +307,9 @@ class ClientsPage(VmPage):
             lambda vm: _video(vm).buffer_seconds,
             note=tr("How long the video keeps playing while the VM is paused."),
         )
+        yield
         self.now(self.connections, self.guest_cluster)
+        yield
         self.card(tr("Video stream"), self.streams, self.rate, self.buffer)
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[SetClients]:

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Hashable, Iterable, Mapping
-from dataclasses import dataclass
 from typing import Generic, TypeVar
 
+import msgspec
 import shiboken6
 from PySide6.QtCore import QEvent, QSignalBlocker, Qt, Signal
 from PySide6.QtGui import QHelpEvent, QPaintEvent, QStandardItemModel
@@ -37,8 +37,7 @@ _MAX_LETTERS_BESIDE = 48
 _ENDING_SIZE = re.compile(r"[,:] [\d.,]+ [kMGTP]?B( \w+)?$")
 
 
-@dataclass(frozen=True)
-class Choice(Generic[T]):
+class Choice(msgspec.Struct, Generic[T], frozen=True):
     """A value with its name and explanation. If it has a reason, it can't be selected now."""
 
     value: T

@@ -260,7 +260,8 @@ class MigrateForm(FormPage):
         if self._target is None and self._rated:
             self._target = self._rated[0].node
             if self.rates_in_steps:
-                self.recheck()
+                self.recheck()  # This also shows the targets.
+                return
         self._show_targets()
 
     def _count_fits(self, choices: MigrationChoices) -> Iterator[None]:

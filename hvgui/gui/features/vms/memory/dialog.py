@@ -95,6 +95,8 @@ def dialog_of_job(job: MemoryJob, context: CommandContext) -> Steps:
     yield trial
     form = MemoryForm(job, context, trial)
     yield form
+    yield from form.build()
+    yield None
     graphs = MemoryGraphs(job.outlook, tr("Apply"))
     yield graphs
     return DynamicMemoryDialog(context, job, form, graphs)

@@ -50,12 +50,17 @@ class MemoryForm(FormPage):
         self._checking = Slices("check memory settings", self)
         self.draft = MemoryDraft(is_checking=True)
         self.trial = trial
+
+    def build(self) -> Iterator[None]:
+        """Add the fields and check them, in steps."""
         self._create_fields()
+        yield
         self._lay_out()
+        yield
         self.recheck()
-        job.shown_vm_changed.connect(self._fill)
-        if context.cluster_view is not None:
-            context.cluster_view.refreshed.connect(self._follow_cluster)
+        self._job.shown_vm_changed.connect(self._fill)
+        if self._context.cluster_view is not None:
+            self._context.cluster_view.refreshed.connect(self._follow_cluster)
 
     def _create_fields(self) -> None:
         self.dynamic = check_box("dynamic", tr("Enable &Dynamic Memory"), False, disabled_reason=self._why_locked)
@@ -256,8 +261,10 @@ class MemoryForm(FormPage):
         for change in check_changes(self._job.cluster, self._job.vms, self._edits):
             changes.append(change)
             yield
+        draft = draft_of(changes, self._edits)
+        yield
         if not self._job.has_lost_its_vms:
-            self._publish(draft_of(changes, self._edits))
+            self._publish(draft)
 
     def _publish(self, draft: MemoryDraft) -> None:
         if draft != self.draft:

@@ -49,6 +49,7 @@ _KINDS = {
 }
 _MAX_EQUAL_DISKS = 64
 _LIST_HEIGHT = 68
+_ROWS_PER_STEP = 4
 _CODES_OF_MORE_OPTIONS = frozenset({"name", "file-exists", "twice", "place-taken", "shared-place", "shared-bus"})
 
 
@@ -76,7 +77,12 @@ class AddDiskForm(FormPage):
 
     def build(self) -> Iterator[None]:
         """Add the rows in steps, because Qt takes too long to style all fields in one."""
-        self._field_rows = form_of((*self._disk_rows(), *self._guest_rows()), self)
+        disk_rows = []
+        for row in self._disk_rows():
+            disk_rows.append(row)
+            if len(disk_rows) % _ROWS_PER_STEP == 0:
+                yield
+        self._field_rows = form_of((*disk_rows, *self._guest_rows()), self)
         yield
         self.more = Section(tr("More options"), "more options", self._more_rows())
         self.steps = StepList(self)
@@ -114,20 +120,18 @@ class AddDiskForm(FormPage):
 
     # The rows. `sets` names the attribute of the entry that a field stands for.
 
-    def _disk_rows(self) -> tuple[QWidget, ...]:
+    def _disk_rows(self) -> Iterator[QWidget]:
         entry = self.entry
         sources = {source: tr(source.value) for source in DiskSource}
         kinds = translated(_KINDS)
-        return (
-            choice("disk source", tr("&Disk"), entry.source, sources, sets="source"),
-            quantity("disk size", tr("&Size"), entry.size_bytes, SIZE, sets="size_bytes", shown=self._has_size),
-            choice("disk kind", tr("&Type"), entry.kind, kinds, sets="kind", shown=self._is_new),
-            choice("disk parent", tr("Pa&rent"), "", {}, sets="parent", shown=self._has_parent),
-            choice("disk file", tr("&File"), None, {}, sets="file", shown=self._is_existing),
-            self._about_file,
-            choice("disk lun", tr("&LUN"), None, {}, sets="lun", shown=self._is_whole_lun),
-            volume_field("disk place", tr("Store &on, best first"), self.volumes, sets="place", shown=self._is_new),
-        )
+        yield choice("disk source", tr("&Disk"), entry.source, sources, sets="source")
+        yield quantity("disk size", tr("&Size"), entry.size_bytes, SIZE, sets="size_bytes", shown=self._has_size)
+        yield choice("disk kind", tr("&Type"), entry.kind, kinds, sets="kind", shown=self._is_new)
+        yield choice("disk parent", tr("Pa&rent"), "", {}, sets="parent", shown=self._has_parent)
+        yield choice("disk file", tr("&File"), None, {}, sets="file", shown=self._is_existing)
+        yield self._about_file
+        yield choice("disk lun", tr("&LUN"), None, {}, sets="lun", shown=self._is_whole_lun)
+        yield volume_field("disk place", tr("Store &on, best first"), self.volumes, sets="place", shown=self._is_new)
 
     def _guest_rows(self) -> tuple[QWidget, ...]:
         self._format = check_box(
