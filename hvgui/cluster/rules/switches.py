@@ -200,6 +200,10 @@ class NetworkOutages:
             return self._unbound_switch(vm, node)
         return self._cluster.networks[lost].name
 
+    def affects(self, vm: VirtualMachine) -> bool:
+        """Return whether a VM is running and lacks one of its networks, so that clients can't reach it."""
+        return bool(self.nodes) and vm.is_running and bool(self.network(vm, vm.owner))
+
     def cause(self, vm: VirtualMachine, node: NodeId) -> str:
         """Return why, as a clause such as `Client is down on NODE1`. Empty: the VM has all its networks there."""
         lost = self._first_lost_network(vm, node)
@@ -223,11 +227,16 @@ class NetworkOutages:
         return next((adapter.network for adapter in vm.adapters if (node, adapter.network) in self._lost), None)
 
 
+def has_no_network(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM is running and lacks one of its networks."""
+    return NetworkOutages(cluster).affects(vm)
+
+
 def vms_without_network(cluster: Cluster) -> list[VmId]:
     """Return the running VMs that lack one of their networks, so that clients can't reach them."""
     outages = NetworkOutages(cluster)
     vms = (cluster.vms[vm] for node in outages.nodes for vm in sorted(cluster.vms_on(node)))
-    return [vm.id for vm in vms if vm.is_running and outages.network(vm, vm.owner)]
+    return [vm.id for vm in vms if outages.affects(vm)]
 
 
 @remembered

@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.switches import NetworkOutages, vms_without_network
+from hvgui.cluster.rules.switches import has_no_network, vms_without_network
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import format_percent
@@ -160,7 +160,10 @@ def _of_vms(view: ClusterView, ref: Ref) -> Status:
     else:
         vms = [cluster.vms[vm] for vm in view.vms_in(ref) if vm in cluster.vms]
         tint = vms_tint(view, ref)
-    return calm(_tally(vm_count_text(len(vms)), _states_of_vms(cluster, vms)), tone=_tone_of(tint))
+    text = ""
+    if cut_off := set(vms_without_network(cluster)).intersection(vm.id for vm in vms):
+        text = counted(len(cut_off), "{count} has no network.", "{count} have no network.")
+    return calm(_tally(vm_count_text(len(vms)), _states_of_vms(cluster, vms)), text, _tone_of(tint))
 
 
 def _states_of_vms(cluster: Cluster, vms: list[VirtualMachine]) -> list[str]:
@@ -225,8 +228,7 @@ def _of_troubled(view: ClusterView, title: str, troubled: dict[Ref, str]) -> Sta
 
 
 def _trouble_of(view: ClusterView, ref: Ref) -> str:
-    vm = view.cluster.vms[ref.vm] if ref.kind is Kind.VM else None
-    if vm is not None and vm.is_running and NetworkOutages(view.cluster).network(vm, vm.owner):
+    if ref.kind is Kind.VM and has_no_network(view.cluster, view.cluster.vms[ref.vm]):
         return tr("No network")
     return _state_of(view, ref)
 

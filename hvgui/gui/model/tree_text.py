@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import chain
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.switches import NetworkOutages, has_no_network
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed
@@ -26,6 +28,7 @@ from hvgui.gui.model.labels.vms import (
     conflict_text,
     is_last_known,
     is_pending,
+    network_trouble,
     node_name,
     ref_name,
     shows_unmonitored,
@@ -86,7 +89,7 @@ def _vm_text(cluster_view: ClusterView, vm: VmId) -> str:
     is_unknown = is_last_known(cluster_view.cluster, record) and not shows_unmonitored(cluster_view.cluster, record)
     if is_unknown:
         return tr("Unknown")
-    return vm_status(cluster_view.cluster, record)
+    return network_trouble(cluster_view.cluster, record) or vm_status(cluster_view.cluster, record)
 
 
 def _infrastructure_text(cluster_view: ClusterView, ref: Ref) -> str:
@@ -200,7 +203,7 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | 
     if ref.kind is Kind.VM:
         vm = cluster.vms[ref.vm]
         is_fine = vm.task is None and not is_pending(vm) and not shows_unmonitored(cluster_view.cluster, vm)
-        is_fine = is_fine and not is_last_known(cluster, vm)
+        is_fine = is_fine and not is_last_known(cluster, vm) and not has_no_network(cluster, vm)
         return ("", "") if vm.state is VmState.RUNNING and is_fine else None
     if ref.kind is Kind.NODE and _is_plain_node(cluster, ref.node):
         return f"{len(cluster.vms_on(ref.node)):,}", "muted"
@@ -227,6 +230,7 @@ def tool_tip(cluster_view: ClusterView, ref: Ref) -> str:
                 node=node_name(cluster, vm.owner),
             ),
             vm_activity(cluster_view, vm),
+            network_trouble(cluster, vm),
             conflict_text(cluster, vm),
             tr("The cluster starts it as soon as a node can host it.") if is_pending(vm) else "",
             vm.notes,
@@ -319,8 +323,10 @@ def branch_tint(cluster_view: ClusterView, kind: Kind) -> str:
 def vms_tint(cluster_view: ClusterView, ref: Ref = _EVERY_VM) -> str:
     """Return the worst state of the VMs in a folder, a saved search, or all of them.
 
-    This is called at each repaint, so VMs are only searched while some of them have failed.
+    This is called at each repaint, so VMs are only searched while some of them have failed or a network is lost.
     """
+    if _has_vm_without_network(cluster_view, ref):
+        return "bad"
     if not any(cluster_view.states[state] for state in _LOST):
         return "muted"
     vms = cluster_view.cluster.vms
@@ -329,3 +335,12 @@ def vms_tint(cluster_view: ClusterView, ref: Ref = _EVERY_VM) -> str:
         candidates = [vms[vm] for vm in cluster_view.vms_in(ref) if vm in vms]
     failed = (vm for vm in candidates if vm.state in _LOST)
     return worst_tint("warning" if is_pending(vm) else "bad" for vm in failed)
+
+
+def _has_vm_without_network(cluster_view: ClusterView, ref: Ref) -> bool:
+    cluster = cluster_view.cluster
+    outages = NetworkOutages(cluster)
+    exposed: Iterable[VmId] = chain.from_iterable(map(cluster.vms_on, outages.nodes))
+    if outages.nodes and ref is not _EVERY_VM:
+        exposed = cluster_view.vms_in(ref).intersection(exposed)
+    return any(outages.affects(cluster.vms[vm]) for vm in exposed)

@@ -26,6 +26,7 @@ from PySide6.QtGui import QStandardItem, QStandardItemModel
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.fault_domains import places
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.vms import BRANCHES
@@ -94,6 +95,7 @@ class TreeModel(QStandardItemModel):
         self._add_shape()
         self._unseen = ("", "")
         self._volume_uses = self._read_volume_uses()
+        self._has_outages = bool(NetworkOutages(cluster_view.cluster).nodes)
         cluster_view.refreshed.connect(self.follow)
 
     # Searching
@@ -413,9 +415,15 @@ class TreeModel(QStandardItemModel):
         changed = self._volume_uses.items() - uses_before.items()
         return [tree_key(Ref(Kind.VOLUME, volume)) for volume, _ in changed]
 
+    def _may_change_networks(self, refresh: Refresh) -> bool:
+        """Return whether VMs may have lost a network or have it back, which doesn't change their own records."""
+        had_outages = self._has_outages
+        self._has_outages = bool(NetworkOutages(self.cluster_view.cluster).nodes)
+        return (had_outages or self._has_outages) and (refresh.things or bool(refresh.nodes))
+
     def _notify_changed(self, refresh: Refresh) -> None:
         keys = self._keys_of_changed_volumes()
-        if refresh.replaced or len(refresh.vms) > _MAX_SINGLE_VMS:
+        if self._may_change_networks(refresh) or refresh.replaced or len(refresh.vms) > _MAX_SINGLE_VMS:
             self._notify_all()
             return
         keys += [tree_key(vm_ref(vm)) for vm in refresh.vms]

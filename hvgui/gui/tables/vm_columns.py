@@ -15,6 +15,7 @@ from hvgui.gui.model.labels.vms import (
     conflict_in_short,
     is_last_known,
     is_pending,
+    network_trouble,
     node_name,
     shows_unmonitored,
     vm_activity,
@@ -33,11 +34,17 @@ _RATING_OF_MEMORY_STATUS = {MemoryStatus.LOW: Rating.WARNING, MemoryStatus.WARNI
 def _state_tint(view: ClusterView, vm: VirtualMachine) -> str:
     if is_pending(vm) or shows_unmonitored(view.cluster, vm):
         return "warning"
-    if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL):
+    if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL) or network_trouble(view.cluster, vm):
         return "bad"
     if vm.state in (VmState.OFF, VmState.SAVED) or is_last_known(view.cluster, vm):
         return "muted"
     return ""
+
+
+def _status_text(view: ClusterView, vm: VirtualMachine) -> str:
+    cluster = view.cluster
+    text = vm_activity(view, vm) or vm_on_isolated_node(cluster, vm)
+    return text or network_trouble(cluster, vm) or conflict_in_short(cluster, vm)
 
 
 def _sampled(view: ClusterView, vm: VirtualMachine, column: str) -> float | None:
@@ -153,9 +160,7 @@ VM_TABLE = TableKind(
         Column(
             "doing",
             "Status",
-            lambda view, vm: (
-                vm_activity(view, vm) or vm_on_isolated_node(view.cluster, vm) or conflict_in_short(view.cluster, vm)
-            ),
+            _status_text,
             24,
             explanation="The task in progress, with its progress, or the reason why the virtual machine is waiting.",
         ),

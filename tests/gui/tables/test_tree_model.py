@@ -11,6 +11,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.details.calm_status import _of_vms
 from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.network.map_tab import NetworkMap
 from hvgui.gui.model.bridge import Bridge
@@ -20,6 +21,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.tree_text import cell_icon, state_text
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_of_mime
+from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.nodes.servers import NewServer
 from stand_in import StandInSession
 
@@ -244,3 +246,28 @@ def test_nodes_are_below_their_site_and_rack(model: TreeModel, office_bridge: Br
     assert found == {NodeId(0)}
     assert _below(model, Ref(Kind.NODES)) == ["South"]
     assert model.vms_shown == len(view.cluster.vms_on(NodeId(0)))
+
+
+def test_running_vm_without_its_network_is_not_shown_as_healthy(
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+) -> None:
+    cluster = stand_in.cluster
+    vm = next(vm for vm in cluster.vms.values() if vm.is_running)
+    link = cluster.links[vm.owner, vm.adapters[0].network]
+    group = Ref(Kind.SERVICES)
+    index = model.index_of_ref(vm_ref(vm.id))
+    columns = {column.id: column for column in VM_TABLE.columns}
+    repainted = []
+    model.dataChanged.connect(lambda first, last: repainted.append((first.parent(), first.row(), last.row())))
+    for is_up, text, tint in ((False, "No network", "bad"), (True, "", "")):
+        repainted.clear()
+        stand_in.put(msgspec.structs.replace(link, up=is_up))
+        _catch_up(office_bridge, office_facts)
+        _, state = model.row_cells(index)
+        assert (state.text, state.tint) == (text, tint)
+        assert cell_icon(office_facts, vm_ref(vm.id))[1] == (tint or "good")
+        assert cell_icon(office_facts, group)[1] == (tint or "muted")
+        assert any(parent == index.parent() and low <= index.row() <= high for parent, low, high in repainted)
+        assert columns["doing"].value(office_facts, vm) == text
+        assert columns["state"].tint(office_facts, vm) == tint
+        assert ("no network" in _of_vms(office_facts, group).text) is not is_up

@@ -106,6 +106,7 @@ UNMONITORED_ICON = ("filled-player-play", "warning")
 """The state of a VM that runs on an isolated node, and its icon."""
 CONFLICT_ICON = ("alert-triangle", "warning")
 """For a running VM that has the same computer name and SID as another running VM in its network."""
+NO_NETWORK_ICON = ("plug-off", "bad")
 PENDING_ICON = ("hourglass", "warning")
 """For a VM that the cluster starts as soon as possible."""
 NODE_ICONS = {

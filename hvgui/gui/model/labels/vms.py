@@ -13,6 +13,7 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.rules.gaps import is_assumed_off
 from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.switches import has_no_network
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -21,6 +22,7 @@ from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.model.labels.states import (
     CONFLICT_ICON,
     MIGRATING_ICON,
+    NO_NETWORK_ICON,
     PENDING_ICON,
     PHASES,
     TASK_KINDS,
@@ -98,6 +100,13 @@ def shows_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
     return vm.state is VmState.RUNNING or vm.state is VmState.PAUSED_CRITICAL
 
 
+def network_trouble(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return `No network` for a VM that is known to run without one, or else an empty text."""
+    if not has_no_network(cluster, vm) or is_last_known(cluster, vm) or shows_unmonitored(cluster, vm):
+        return ""
+    return tr("No network")
+
+
 def is_pending(vm: VirtualMachine) -> bool:
     """Return whether the cluster will start the failed VM as soon as possible."""
     return bool(vm.pending) and not vm.is_failed and vm.task is None
@@ -110,7 +119,7 @@ def node_name(cluster: Cluster, node: NodeId) -> str:
 
 
 def vm_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
-    """Return the name and tint of a VM's icon: migrating, in conflict with a copy, or its state."""
+    """Return the name and tint of a VM's icon: migrating, without a network, in conflict with a copy, or its state."""
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
     if task is not None and task.kind.is_migration and task.state is TaskState.RUNNING:
         return MIGRATING_ICON
@@ -120,6 +129,12 @@ def vm_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
         return _unmonitored_icon(cluster, vm)
     if is_last_known(cluster, vm):
         return "help", "muted"
+    return _known_icon(cluster, vm)
+
+
+def _known_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
+    if has_no_network(cluster, vm):
+        return NO_NETWORK_ICON
     return CONFLICT_ICON if is_in_conflict(cluster, vm) else VM_ICONS[vm.state]
 
 
