@@ -15,9 +15,11 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import Changes, ClusterRecord
 from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vms import UnreadMemory
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.migration.migrate.answer import figures_of
@@ -566,3 +568,21 @@ def test_proposal_says_when_no_node_avoids_a_partner(dialogs_of: Callable[[Clust
     vms = tuple(msgspec.structs.replace(small_vm(n, n), anti_affinity=("web",)) for n in range(3))
     dialog = dialogs_of(small_record(vms, nodes=3)).open()
     assert dialog.page.form.targets.rows[0].note.endswith("Every other node has one too.")
+
+
+def test_result_keeps_the_caveat_on_memory_that_was_not_read(
+    dialogs_of: Callable[[ClusterRecord], OpenDialogs],
+) -> None:
+    vm = msgspec.structs.replace(small_vm(), unread_memory=UnreadMemory.INVENTORY)
+    context = dialogs_of(msgspec.structs.replace(small_record((vm,)), gaps=FactGaps(is_recorded=True)))
+    dialog = context.open()
+    context.forecast()
+    caveat = "The memory of VM00 is only assumed"
+    assert caveat in _verdict(dialog)[0]
+    dialog.buttons.main.click()
+    context.accept()
+    play(context.bridge, context.session, [list(Script(live_task(), vm).frames())[-1]])
+    text, tone = _verdict(dialog)
+    assert "VM00 moved to NODE2" in dialog.brief().text
+    assert caveat in text
+    assert tone == "warning"

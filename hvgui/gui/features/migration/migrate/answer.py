@@ -44,9 +44,9 @@ def answer_of(job: MigrateJob, steps: Sequence[ListedStep] = ()) -> Brief:
     if job.phase is JobPhase.DRAFTING:
         brief = _before(job)
     elif job.is_for_several:
-        brief = _of_several_sent(job)
+        brief = _with_unread_facts(job, _of_several_sent(job))
     else:
-        brief = _of_one_sent(job)
+        brief = _with_unread_facts(job, _of_one_sent(job))
     return extended(brief, details=_details(job, steps))
 
 
@@ -167,6 +167,16 @@ def _with_effect_of_remedy(job: MigrateJob, brief: Brief) -> Brief:
 
 
 # After it is sent
+
+
+def _with_unread_facts(job: MigrateJob, brief: Brief) -> Brief:
+    """Repeat what the forecast has only assumed, because a success in the lab rests on that too."""
+    if not job.phase.is_over or not job.backend.is_simulated:
+        return brief
+    moved = {part.vm for part in job.parts if part.phase is JobPhase.DONE}
+    plans = (plan for plan in job.draft.troubled_plans if plan.vm in moved)
+    unread = (problem for plan in plans for problem in plan.problems if problem.code == "not-read")
+    return with_remarks(brief, remarks_of(tuple(islice(unread, _MAX_FINDINGS)), Assessment()))
 
 
 def _of_one_sent(job: MigrateJob) -> Brief:
