@@ -304,6 +304,10 @@ def _paint_gauge(painter: QPainter, volume: VolumeCard, rect: QRectF, inks: Card
     free_share = 1 - min(1.0, volume.used_share or 0.0)
     if rect.width() < _NARROW_GAUGE:
         painter.fillRect(rect, inks.tone(edge) if edge else inks.grounds["muted"])
+        if volume.used_share is None:
+            # There is no room for a question mark, and the plain ground would say that it's empty.
+            painter.fillRect(rect, QBrush(inks.muted, Qt.BrushStyle.Dense4Pattern))
+            return
         level = rect.adjusted(0, round(rect.height() * free_share), 0, 0)
         tone = edge or volume.use_tone
         painter.fillRect(level, inks.tone(tone) if tone else inks.squares[2])

@@ -18,7 +18,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.card_style import CardStyle
 from hvgui.gui.cards.layout import CardsLayout, lay_out
-from hvgui.gui.cards.painting import paint_cards
+from hvgui.gui.cards.painting import paint_cards, paint_surroundings
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, MigrationLine, NodeCard, VmTile, VolumeCard
 from hvgui.gui.cards.routes import routes_of
 from hvgui.gui.cards.view import CardsView
@@ -289,3 +289,20 @@ def test_frames_are_painted_only_while_something_moves(
     monkeypatch.setattr(canvas, "wants_less_motion", lambda: True)
     view.show_picture(_migrating(is_moving=True))
     assert not view.is_animating
+
+
+@pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
+def test_narrow_gauge_of_an_unread_volume_looks_like_no_level(qtbot: QtBot, scheme: Colors) -> None:
+    shares = (None, 0.0, 1.0)
+    volumes = tuple(VolumeCard(number, f"Volume{number}", shares[number % 3], "") for number in range(900))
+    layout = lay_out(replace(_maximum(), volumes=volumes), SIZE, LINE)
+    image = QImage(SIZE.toSize() * 3, QImage.Format.Format_RGB32)
+    image.fill(0)
+    painter = QPainter(image)
+    paint_surroundings(painter, layout, CardStyle(scheme, QFont()))
+    painter.end()
+    rects = [rect for _, rect in layout.volumes[:3]]
+    assert rects[0].width() < 9
+    middles = [QPoint(int(rect.center().x()), int(rect.center().y())) for rect in rects]
+    unread, empty, full = ({image.pixel(middle + QPoint(0, down)) for down in range(2)} for middle in middles)
+    assert unread not in (empty, full)
