@@ -356,7 +356,8 @@ def _work_done(cluster: Cluster, task: Task) -> str:
     """Return how long a task took, and what disks its VM has if it has changed them."""
     vm = cluster.vms[task.vm]
     seconds = in_seconds((task.ended_ns or 0) - task.asked_ns)
-    took = tr("It took {span}.", span=format_seconds(seconds)) if seconds > 0 else ""
+    has_time_in_message = task.kind is TaskKind.STORAGE_MIGRATION or not is_simulated()
+    took = tr("It took {span}.", span=format_seconds(seconds)) if seconds > 0 and not has_time_in_message else ""
     if task.kind not in (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK):
         return took
     size = format_bytes(sum(disk.size_bytes for disk in vm.disks))

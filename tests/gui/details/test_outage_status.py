@@ -8,10 +8,13 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import DrainState, Installation, NodeState
 from hvgui.cluster.records.storage import StoragePath, VolumeState
+from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.details import current_status
 from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.state_line import state_line
 from hvgui.gui.details.tiles import tiles
@@ -22,6 +25,7 @@ from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.vm_columns import VM_TABLE
+from scripted_session import live_task
 from small_cluster import small_record
 from stand_in import StandInSession
 
@@ -135,3 +139,20 @@ def test_rolling_upgrade_is_shown_and_is_not_a_misconfiguration(
     releases = [_cell(office_facts, NODE_TABLE, "release", node) for node in cluster.nodes.values()]
     assert releases == ["2025", "2022", "2022"]
     assert not any(is_misconfigured(cluster, node, Misconfiguration.RELEASE) for node in cluster.nodes.values())
+
+
+@pytest.mark.parametrize(
+    ("kind", "is_simulated", "message"),
+    [
+        (TaskKind.STORAGE_MIGRATION, True, "Moving the storage of VM00 succeeded in 40 s: 4 GB moved"),
+        (TaskKind.LIVE_MIGRATION, False, "The live migration of VM00 to NODE2 took 40 s."),
+        (TaskKind.MERGE, True, "The merge succeeded"),
+    ],
+)
+def test_ended_task_tells_its_duration_once(
+    office_facts: ClusterView, monkeypatch: pytest.MonkeyPatch, kind: TaskKind, is_simulated: bool, message: str
+) -> None:
+    monkeypatch.setattr(current_status, "is_simulated", lambda: is_simulated)
+    ended_ns = live_task().asked_ns + 40 * NANOSECONDS
+    task = replace(live_task(), kind=kind, state=TaskState.SUCCEEDED, ended_ns=ended_ns, message=message)
+    assert status_of(office_facts, vm_ref(task.vm), task).words.count("40 s") == 1

@@ -9,6 +9,8 @@ from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskKind, TaskState
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.button_states import button_states_of
 from hvgui.gui.jobs.draft import Draft
@@ -21,6 +23,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt, Timeline
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.nodes.shutdown import ShutDownCluster
 from hvgui.requests.vms.lifecycle import ShutDownVm
 from scripted_session import ScriptedSession, live_task, play
 
@@ -226,3 +229,17 @@ def test_failed_storage_move_does_not_count_as_moved(lab):
     job.parts = tuple(JobPart(None, None, "", phase) for phase in phases)
 
     assert job.activity() == "1 of 4 VMs have moved."
+
+
+def test_result_of_a_shutdown_tells_its_duration_once(lab):
+    job = ShutdownJob(lab.bridge, ())
+    job.set_draft(Draft(requests=(ShutDownCluster(),)))
+    job.send()
+    lab.answer(Receipt(True, operation=7, command=1))
+    message = "TEST was shut down in 40 s."
+    ended = Operation(
+        7, "shut-down-cluster", "", 0, state=TaskState.SUCCEEDED, ended_ns=40 * NANOSECONDS, message=message
+    )
+    lab.show(changes=Changes((Operations(ended=(ended,)),)))
+    assert job.phase is JobPhase.DONE
+    assert job.answer().text == message

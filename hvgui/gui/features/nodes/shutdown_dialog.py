@@ -70,6 +70,8 @@ class ShutdownJob(RequestJob):
         return None if preview is None else preview.forecast
 
     def answer(self) -> Brief:
+        if self.phase is JobPhase.DONE:
+            return self.result()  # It already says how long it took.
         forecast = self._lab_forecast
         if self.phase is not JobPhase.DRAFTING or forecast is None or not self.forecast.is_current:
             return super().answer()
