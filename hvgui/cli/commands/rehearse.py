@@ -437,9 +437,12 @@ def _find_differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]
 def _platform_row(profile: Profile, rehearsal: Rehearsal) -> tuple[str, ...]:
     interruptions = rehearsal.interruptions
     longest = format_seconds(interruptions.longest_seconds) if interruptions.count else ""
+    count = str(interruptions.count)
+    if rehearsal.without_network_count:
+        count += f" stopped, {rehearsal.without_network_count} had no network"
     return (
         f"Windows Server {profile.title}",
-        str(interruptions.count),
+        count,
         longest,
         list_names(interruptions.still_down, commas_only=True),
     )

@@ -317,6 +317,8 @@ class ReleaseCourse(msgspec.Struct, frozen=True):
     release: str
     """The display name of the release."""
     interruptions: Interruptions
+    without_network_count: int = 0
+    """How many VMs had no network at some time."""
 
 
 class SideSubject(enum.Enum):

@@ -59,6 +59,8 @@ class Rehearsal(msgspec.Struct, frozen=True, eq=False):
     """The state at the end."""
     interruptions: Interruptions = Interruptions(0, 0.0, ())
     """Interruptions of the VMs that were running at the start."""
+    without_network_count: int = 0
+    """How many VMs had no network at some time."""
 
 
 Watcher = Callable[[int, int], None]
@@ -104,17 +106,23 @@ class _RehearsalRecorder(Recorder):
     """Keeps the events that are reported at the end. A long rehearsal has millions of others."""
 
     def __init__(
-        self, watcher: Callable[[World], None], may_skip_seconds: Callable[[], bool], autosave: Autosave
+        self,
+        watcher: Callable[[World], None],
+        may_skip_seconds: Callable[[], bool],
+        autosave: Autosave,
+        interruptions: InterruptionWatch,
     ) -> None:
         super().__init__()
         self._may_skip_seconds = may_skip_seconds
         self._watcher = watcher
         self._autosave = autosave
+        self._interruptions = interruptions
         self.waiting: dict[TaskId, SubmittedRequest] = {}
         self.ended: dict[TaskId, Task] = {}
 
     def event(self, event: Event) -> None:
         self._autosave.event(event)
+        self._interruptions.note(event)
         if event.level >= Level.WARNING or event.code in _BALANCING_CODES:
             super().event(event)
 
@@ -146,8 +154,8 @@ class _RehearsalRun:
         self._scenario = scenario
         self._watcher = watcher
         self._world = new_world(scenario.record, scenario.seed)
-        self._sink = _RehearsalRecorder(self._tick, self._may_skip_seconds, autosave)
         self._interruptions = InterruptionWatch(self._world.cluster.record())
+        self._sink = _RehearsalRecorder(self._tick, self._may_skip_seconds, autosave, self._interruptions)
         self._submitted: list[SubmittedRequest] = []
         self._with_operations: list[SubmittedRequest] = []
         """Requests whose work continues without a task."""
@@ -303,6 +311,7 @@ class _RehearsalRun:
             ended_at_seconds=in_seconds(self._world.now_ns),
             world=self._world,
             interruptions=self._interruptions.found(self._world),
+            without_network_count=len(self._interruptions.without_network),
         )
 
     def _may_skip_seconds(self) -> bool:

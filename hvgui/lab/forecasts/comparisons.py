@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.balancing import LoadWatch
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.settings import Chaos
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
@@ -104,7 +105,7 @@ def simulate_on_release(record: ClusterRecord, profile: Profile, question: Misha
         recorder,
         lambda: world.now_ns >= earliest_end_ns and watch.all_run and not world.cluster.tasks,
     )
-    return ReleaseCourse(profile.title, watch.found(world))
+    return ReleaseCourse(profile.title, watch.found(world), len(watch.without_network))
 
 
 class _InterruptionRecorder(Recorder):
@@ -113,6 +114,9 @@ class _InterruptionRecorder(Recorder):
     def __init__(self, watch: InterruptionWatch) -> None:
         super().__init__()
         self._watch = watch
+
+    def event(self, event: Event) -> None:
+        self._watch.note(event)
 
     def tick(self, world: World) -> None:
         self._watch.look(world)

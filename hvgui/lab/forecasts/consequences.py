@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VmState
@@ -107,6 +108,13 @@ class InterruptionWatch:
         self._seen_ns = now_ns
         self._down_seconds: Column = np.zeros(len(running_vms))
         self._longest_seconds: Column = np.zeros(len(running_vms))
+        self.without_network: set[VmId] = set()
+        """The VMs that have lacked a network at some time. They keep running, so `look` doesn't see them."""
+
+    def note(self, event: Event) -> None:
+        """Note the VMs that have lost their network with an event, as What happened does."""
+        if event.details is not None:
+            self.without_network.update(vm for vm, _ in event.details.disconnected)
 
     def look(self, world: World) -> None:
         """Check the world after some time has passed."""

@@ -34,7 +34,8 @@ def best_precautions(
         effect = _effect(unchanged, changed)
         rival = best.get(precaution.kind)
         if _helps(precaution, effect) and (rival is None or _is_clearly_better(effect, rival.effect)):
-            gain = gain_text(precaution, effect, len(unchanged.downtimes.interrupted))
+            without_network = {loss.name for outage in changed.outages for loss in outage.network_losses}
+            gain = gain_text(precaution, effect, len(unchanged.downtimes.interrupted), without_network)
             best[precaution.kind] = HelpfulPrecaution(precaution, effect, gain, price_text(precaution, effect))
     ranked = sorted(best.values(), key=lambda helpful: helpful.effect.score, reverse=True)
     return tuple(ranked[:MAX_PRECAUTIONS])

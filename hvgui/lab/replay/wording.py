@@ -26,14 +26,21 @@ def duration_text(seconds: float) -> str:
     return format_seconds(seconds)
 
 
-def gain_text(precaution: Precaution, effect: PrecautionEffect, interrupted_count: int) -> str:
-    """Return what the VMs gain, such as `3 min 30 s less for every VM`."""
+def gain_text(
+    precaution: Precaution, effect: PrecautionEffect, interrupted_count: int, without_network: set[str]
+) -> str:
+    """Return what the VMs gain, such as `3 min 30 s less for every VM`.
+
+    `without_network`: the VMs that lose their network although the precaution was taken.
+    """
     spared = set(effect.spared)
     back = set(effect.rescued) - spared
     sooner = {name: seconds for name, seconds in effect.saved_seconds.items() if seconds > 0 and name not in spared}
     clauses = []
-    if spared:
-        clauses.append(f"{vms_text(spared)} {plural(len(spared), 'keeps', 'keep')} running")
+    if unharmed := spared - without_network:
+        clauses.append(f"{vms_text(unharmed)} {plural(len(unharmed), 'keeps', 'keep')} running")
+    if cut_off := spared & without_network:
+        clauses.append(f"{vms_text(cut_off)} {plural(len(cut_off), 'keeps', 'keep')} running without a network")
     if back:
         clauses.append(f"{vms_text(back)} {plural(len(back), 'comes', 'come')} back instead of staying down")
     if precaution.favored_vm in sooner:

@@ -117,3 +117,13 @@ def test_given_platform_overrides_the_scenarios_own(tmp_path: Path, capsys: pyte
     assert "The platform profile 'Windows 3.1' doesn't exist." in capsys.readouterr().err
     assert cli.main(["rehearse", str(path), "--each-platform", "--lab", str(tmp_path / "x.hvlab")]) == 2
     assert "--platform" in capsys.readouterr().err
+
+
+def test_comparison_counts_the_vms_without_a_network(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    path = tmp_path / "link.toml"
+    request = '[[request]]\nat = "1s"\ndo = "cut-link"\nnode = "HV01"\nnetwork = "Client"\n'
+    path.write_text(f'sample = "small-business"\nend = "5s"\n{request}')
+    assert cli.main(["rehearse", str(path), "--each-platform"]) == 0
+    rows = [line for line in capsys.readouterr().out.splitlines() if line.startswith("Windows Server")]
+    assert rows
+    assert all(row.endswith("0 stopped, 8 had no network") for row in rows)

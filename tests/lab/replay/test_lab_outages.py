@@ -234,3 +234,10 @@ def test_random_failures_replay_as_they_happened(lab, seed):
     for outage in outages:
         advice = trainer.advice(outage)
         assert advice.verdict in (ReplayVerdict.HELPED, ReplayVerdict.NOTHING_HELPS), advice.sentence
+
+
+def test_a_longer_wait_says_that_the_vms_keep_running_without_a_network(lab):
+    record = cluster_with(*USUAL, wait_seconds=30)
+    record = replace(record, volumes=(replace(record.volumes[0], share=r"\\FS01\VMs"),))
+    trainer = lab(record).do(60, PartitionNetwork(((1,),)), 100, HealNetwork(), 200)
+    assert trainer.advice().helpful[0].gain == "MAIL and SAP keep running without a network"

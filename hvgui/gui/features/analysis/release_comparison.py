@@ -17,7 +17,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.terms import clock_text
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     Explanation,
     WrappedLabel,
@@ -145,7 +145,7 @@ def release_bars(results: tuple[ReleaseCourse, ...], own_release: str) -> list[C
         ChartBar(
             course.release,
             course.interruptions.longest_seconds,
-            interruptions_text(course.interruptions),
+            interruptions_text(course.interruptions, course.without_network_count),
             longest,
             is_bold=course.release == own_release,
         )
@@ -153,9 +153,11 @@ def release_bars(results: tuple[ReleaseCourse, ...], own_release: str) -> list[C
     ]
 
 
-def interruptions_text(interruptions: Interruptions) -> str:
+def interruptions_text(interruptions: Interruptions, without_network_count: int = 0) -> str:
     """Return the text of a release's bar."""
     count = interruptions.count
+    if not count and without_network_count:
+        return counted(without_network_count, "one VM has no network", "{count} VMs have no network")
     if not count:
         return tr("no interruption")
     longest = format_seconds(interruptions.longest_seconds)

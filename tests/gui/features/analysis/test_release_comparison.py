@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 
-from hvgui.cluster.results.what_if import Interruptions, ReleaseCourse
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion, ReleaseCourse
+from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.analysis.release_comparison import interruptions_text, release_bars
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle
+from hvgui.lab.forecasts.comparisons import simulate_on_release
+from replayed_outages import cluster_with, vm_on
 
 
 @pytest.mark.parametrize(
@@ -34,3 +39,10 @@ def test_longest_bar_leaves_room_for_its_label(qtbot: QtBot) -> None:
     assert bar.is_bold
     assert bar.value == bar.full
     assert chart.width() - chart.track_of(0).right() > chart.fontMetrics().horizontalAdvance(bar.text)
+
+
+def test_vm_that_runs_on_without_a_network_is_not_called_uninterrupted() -> None:
+    record = cluster_with(vm_on(1, "MAIL"))
+    record = replace(record, volumes=(replace(record.volumes[0], share=r"\\FS01\VMs"),))
+    course = simulate_on_release(record, PROFILES["2022"], MishapQuestion(Mishap.NODE_CUT_OFF, NodeId(1)), 1)
+    assert release_bars((course,), "")[0].text == "one VM has no network"
