@@ -88,6 +88,12 @@ class TargetRow:
     """False if its stars rest on something that wasn't read, so that they aren't shown."""
 
 
+def is_doubted(cluster: Cluster, target: Target) -> bool:
+    """Return whether a node only suits the VM if something that wasn't read is as assumed."""
+    is_unread = any(problem.code == "not-read" for problem in target.problems)
+    return target.is_suitable and (is_unread or doubt_on_free_memory(cluster, target.node) is not None)
+
+
 def target_row(cluster: Cluster, target: Target) -> TargetRow:
     """Return the row for a rated node, with its first problem or what would be left."""
     first = next(iter(blockers(target.problems) or target.problems), None)
@@ -102,7 +108,9 @@ def target_row(cluster: Cluster, target: Target) -> TargetRow:
         free = ""
     why = why_html(cluster, target)
     spoken = why_text(cluster, target)
-    return TargetRow(target.node, node_name(cluster, target.node), target.stars, free, note, tone, why, spoken)
+    name = node_name(cluster, target.node)
+    is_rated = not is_doubted(cluster, target)
+    return TargetRow(target.node, name, target.stars, free, note, tone, why, spoken, is_rated)
 
 
 class TargetList(QTreeWidget):

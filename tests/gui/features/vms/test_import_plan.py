@@ -10,14 +10,17 @@ from msgspec.structs import replace
 from engine_world import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.features.vms.import_vm.choices import node_choices
 from hvgui.gui.features.vms.import_vm.names import first_free, names_of
 from hvgui.gui.features.vms.import_vm.places import place_options
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlan, CopyPlanning, Guids
+from hvgui.gui.widgets.host_rating import target_row
 from hvgui.requests.balancing.host_rating import HostRatings
 from storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
 
@@ -104,3 +107,12 @@ def test_sharing_the_lun_of_the_original_is_a_warning() -> None:
     cluster = Cluster(sample("article-lab"))
     plan = _plan(cluster, CopyChoices((cluster.vms[VmId(2)],), ("TEST02",), generalised=True))
     assert plan.warnings[0].message == "TEST02 will share LUN TEST01 with TEST01, so none of them can be live migrated."
+
+
+def test_node_whose_memory_was_not_read_has_no_stars(qapp: object) -> None:
+    unread = NodeId(1)
+    gaps = FactGaps((FactGap(Topic.NODE_MEMORY, GapCause.FAILED, nodes=(unread,)),), is_recorded=True)
+    cluster = Cluster(replace(_record(), gaps=gaps))
+    plan = _plan(cluster, CopyChoices((cluster.vms[VM],), ("COPY",), place=StoragePlace(VOLUME2)))
+    assert [choice.value for choice in node_choices(cluster, plan)[1:] if "stars" not in choice.title] == [unread]
+    assert [target.node for target in plan.targets if not target_row(cluster, target).is_rated] == [unread]

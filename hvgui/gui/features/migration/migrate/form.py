@@ -21,7 +21,7 @@ from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.gui.commands.availability import FEW
-from hvgui.gui.features.migration.migrate.target_notes import is_doubted, note_for_several, notes_of, steady_order
+from hvgui.gui.features.migration.migrate.target_notes import note_for_several, notes_of, steady_order
 from hvgui.gui.model.migration import (
     KINDS,
     Migration,
@@ -283,10 +283,7 @@ class MigrateForm(FormPage):
         if len(self._vms) == 1:
             cluster = self._bridge.cluster
             notes = notes_of(cluster, self._rated, self._target)
-            rows = [
-                replace(self._rows[target.node], note=notes[target.node], is_rated=not is_doubted(cluster, target))
-                for target in self._rated
-            ]
+            rows = [replace(self._rows[target.node], note=notes[target.node]) for target in self._rated]
         else:
             rows = [TargetRow(None, tr("Best node for each VM"), 0.0, "", ""), *self._rows_for_several()]
         self.targets.show_rows(rows, self._target)

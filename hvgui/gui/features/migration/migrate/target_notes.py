@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.host_rating import is_doubted
 from hvgui.requests.balancing.host_rating import Left, Resource, Target
 from hvgui.requests.core.problems import Problem, blockers
 
@@ -60,12 +60,6 @@ def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None)
     if len(tied) > 1:
         notes |= _what_differs(cluster, tied)
     return notes
-
-
-def is_doubted(cluster: Cluster, target: Target) -> bool:
-    """Return whether a node only suits the VM if something that wasn't read is as assumed."""
-    is_unread = any(problem.code == "not-read" for problem in target.problems)
-    return target.is_suitable and (is_unread or doubt_on_free_memory(cluster, target.node) is not None)
 
 
 def _trouble(cluster: Cluster, target: Target, reported: set[Problem], *, is_chosen: bool) -> str:

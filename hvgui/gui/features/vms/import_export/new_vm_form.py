@@ -14,7 +14,6 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.guests import starts_with_uefi
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.rules.volume_space import StoragePlace
@@ -230,9 +229,7 @@ class NewVmForm(JobForm):
     def _row_of(self, cluster: Cluster, target: Target) -> TargetRow:
         """A node without a problem gets one short line, so that four fit. Its tooltip has the rest."""
         row = target_row(cluster, target)
-        if doubt_on_free_memory(cluster, target.node):
-            return dataclasses.replace(row, is_rated=False)
-        if row.tone:
+        if row.tone or not row.is_rated:
             return row
         left = format_bytes(max(0, cluster.free_bytes_on(target.node) - self.memory.value))
         return dataclasses.replace(row, note=tr("Leaves about {size} of memory free", size=left))

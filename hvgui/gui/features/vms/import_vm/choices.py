@@ -9,6 +9,7 @@ from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.host_rating import is_doubted
 from hvgui.gui.widgets.rating_texts import stars_text
 
 
@@ -16,7 +17,8 @@ def node_choices(cluster: Cluster, plan: CopyPlan) -> list[Choice[NodeId | None]
     """Return "Best node", whose value is None, and then each node, with its stars if the plan has rated it."""
     choices: list[Choice[NodeId | None]] = [Choice(None, _best_node_text(cluster, plan))]
     for target in plan.targets:
-        title = f"{node_name(cluster, target.node)}: {stars_text(target.stars)}"
+        rating = tr("may not be suitable") if is_doubted(cluster, target) else stars_text(target.stars)
+        title = f"{node_name(cluster, target.node)}: {rating}"
         why_disabled = "" if target.is_suitable else target.explanation
         choices.append(Choice(target.node, title, reason=why_disabled))
     if not plan.targets:
