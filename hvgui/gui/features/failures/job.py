@@ -78,7 +78,6 @@ class FailureJob(Job[FailureDraft]):
         self._outage_keys: set[str] = set()
         self._vms_of_account: set[VmId | None] = set()
         self._account_revision = -1
-        self._waits_until_ns = 0
         self._trial_end_ns = 0
         self._recovery_end_ns: int | None = None
         """None: the forecast of the rest is still to come."""
@@ -319,14 +318,11 @@ class FailureJob(Job[FailureDraft]):
         del frame
         if not self.draft.drives:
             return
-        if self.bytes_left.has_readings and 0 < self._waits_until_ns < self.bridge.time_ns:
-            # Skipping ahead passes the end of the wait, up to which nothing was rebuilt.
-            self.bytes_left.add(in_seconds(self._waits_until_ns), self.bytes_left.last_value)
-        self.bytes_left.add(self.now_seconds, self.unprotected_bytes)
-        self._waits_until_ns = self.retirement_ns or 0
+        waits_until_ns = self.retirement_ns or 0
         if self.draft.back_after_seconds is not None:
             back_ns = (self.began_ns or 0) + nanoseconds(self.draft.back_after_seconds)
-            self._waits_until_ns = min(self._waits_until_ns, back_ns)
+            waits_until_ns = min(waits_until_ns, back_ns)
+        self.bytes_left.add(self.now_seconds, self.unprotected_bytes, waits_until_seconds=in_seconds(waits_until_ns))
 
     # Restoring
 

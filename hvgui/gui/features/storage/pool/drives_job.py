@@ -43,8 +43,6 @@ class DrivesJob(RequestJob):
     new_drives: tuple[Drive, ...] = ()
     _room_bytes = (0, 0)
     """For more data in the pool, before and after drives are added."""
-    _waits_until_seconds = 0.0
-    """When the pool stops waiting for more drives."""
 
     def set_draft(self, draft: Draft) -> None:
         if self.phase is JobPhase.DRAFTING:
@@ -113,14 +111,9 @@ class DrivesJob(RequestJob):
 
     def follow(self, frame: Frame) -> None:
         del frame
-        if self._is_waiting_for_drives:
-            self._waits_until_seconds = self.now_seconds + self._wait_seconds
-        elif self._waits_until_seconds:
-            # Skipping ahead passes the end of the wait, up to which nothing was copied.
-            self.bytes_left.add(min(self._waits_until_seconds, self.now_seconds), self.bytes_left.last_value)
-            self._waits_until_seconds = 0.0
+        wait_seconds = self._wait_seconds if self._is_waiting_for_drives else 0.0
         if left_bytes := self._progress.left_bytes:
-            self.bytes_left.add(self.now_seconds, left_bytes)
+            self.bytes_left.add(self.now_seconds, left_bytes, waits_until_seconds=self.now_seconds + wait_seconds)
 
     def question(self) -> PreviewQuestion | None:
         if self.phase is JobPhase.DRAFTING:
