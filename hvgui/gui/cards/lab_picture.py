@@ -16,6 +16,7 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.gaps import is_memory_unread
 from hvgui.cluster.rules.quorum import stays_until_ns
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -29,7 +30,7 @@ from hvgui.gui.model.labels.nodes import as_shown, grouped_nodes, node_look, nod
 from hvgui.gui.model.labels.running_jobs import time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, metric_value, part_of, percent
 from hvgui.gui.model.labels.storage import coordinator_text, place_text, volumes_text
-from hvgui.gui.model.labels.vms import has_passes, node_name, shows_unmonitored, vm_activity, vm_status
+from hvgui.gui.model.labels.vms import has_passes, network_trouble, node_name, shows_unmonitored, vm_activity, vm_status
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.terms import clock_text, is_simulated
 from hvgui.gui.model.tree import name_key
@@ -187,6 +188,7 @@ class PictureMaker:
         cluster = self._view.cluster
         revision = self._view.vm_revisions.get(node.id)
         is_isolated = node.isolated_since_ns is not None
+        lacks_network = node.is_up and node.id in NetworkOutages(cluster).nodes
         made_from = (
             node.name,
             node.place,
@@ -196,7 +198,8 @@ class PictureMaker:
             self.filter,
             self.marked_volume,
             self._view.namesakes,
-            self._things if is_isolated else 0,
+            lacks_network,
+            self._things if is_isolated or lacks_network else 0,
         )
         cached = self._tiles_by_node.get(node.id)
         known = {}
@@ -208,20 +211,22 @@ class PictureMaker:
         by_vm = {}
         for vm in records:
             old = known.get(vm.id)
-            by_vm[vm.id] = old if old is not None and old[0] is vm else self._tile(vm, node)
+            by_vm[vm.id] = old if old is not None and old[0] is vm else self._tile(vm, node, lacks_network)
         tiles = tuple(tile for _, tile, has_area in by_vm.values() if has_area)
         resting = tuple(tile for _, tile, has_area in by_vm.values() if not has_area)
         ids = np.array([tile.vm for tile in tiles], dtype=np.intp)
         self._tiles_by_node[node.id] = _Tiles(made_from, revision, records, tiles, resting, ids, by_vm)
         return self._tiles_by_node[node.id]
 
-    def _tile(self, vm: VirtualMachine, node: Node) -> tuple[VirtualMachine, VmTile, bool]:
+    def _tile(self, vm: VirtualMachine, node: Node, lacks_network: bool) -> tuple[VirtualMachine, VmTile, bool]:
         """Return a VM with its tile, and whether the tile is drawn in the node's memory."""
         cluster = self._view.cluster
         is_isolated = node.isolated_since_ns is not None
         name = self._view.namesakes.get(vm.id, vm.name)
         if vm.state is VmState.RUNNING and not (is_isolated and shows_unmonitored(cluster, vm)):
-            return vm, VmTile(vm.id, name, vm.memory_bytes, "", "", False, self._is_dimmed(vm)), True
+            trouble = network_trouble(cluster, vm) if lacks_network else ""
+            tone = "bad" if trouble else ""
+            return vm, VmTile(vm.id, name, vm.memory_bytes, trouble, tone, False, self._is_dimmed(vm)), True
         if vm.state in _FAILED or vm.is_failed or vm.state is VmState.RUNNING:
             tone = "warning" if is_isolated and vm.highly_available else "bad"
         else:

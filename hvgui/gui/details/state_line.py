@@ -33,7 +33,7 @@ from hvgui.gui.model.labels.nodes import as_shown
 from hvgui.gui.model.labels.pool_states import pool_text
 from hvgui.gui.model.labels.releases import upgrade_text
 from hvgui.gui.model.labels.storage import lun_text, use_text, volume_text
-from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored, vm_status
+from hvgui.gui.model.labels.vms import is_pending, network_trouble, node_name, shows_unmonitored, vm_status
 from hvgui.gui.model.objects import Kind, Ref, place_at
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr, vm_count_text
@@ -173,6 +173,8 @@ def _vm(cluster_view: ClusterView, ref: Ref) -> StateLine:
         return StateLine(rest, standing, "warning")
     if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL) or vm.is_failed:
         return StateLine(rest, standing, "bad")
+    if trouble := network_trouble(cluster, vm):
+        return StateLine(f"{standing} {rest}".rstrip(), f"{trouble}.", "bad")
     return StateLine(f"{standing} {rest}".rstrip())
 
 

@@ -11,7 +11,9 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.details.calm_status import _of_vms
+from hvgui.gui.details.state_line import state_line
 from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.network.map_tab import NetworkMap
 from hvgui.gui.model.bridge import Bridge
@@ -257,6 +259,9 @@ def test_running_vm_without_its_network_is_not_shown_as_healthy(
     group = Ref(Kind.SERVICES)
     index = model.index_of_ref(vm_ref(vm.id))
     columns = {column.id: column for column in VM_TABLE.columns}
+    maker = PictureMaker(office_facts)
+    office_facts.refreshed.connect(maker.follow)
+    maker.picture()
     repainted = []
     model.dataChanged.connect(lambda first, last: repainted.append((first.parent(), first.row(), last.row())))
     for is_up, text, tint in ((False, "No network", "bad"), (True, "", "")):
@@ -268,6 +273,9 @@ def test_running_vm_without_its_network_is_not_shown_as_healthy(
         assert cell_icon(office_facts, vm_ref(vm.id))[1] == (tint or "good")
         assert cell_icon(office_facts, group)[1] == (tint or "muted")
         assert any(parent == index.parent() and low <= index.row() <= high for parent, low, high in repainted)
+        tiles = (tile for group in maker.picture().groups for card in group.cards for tile in card.tiles)
+        assert [(tile.state, tile.tone) for tile in tiles if tile.vm == vm.id] == [(text, tint)]
+        assert state_line(office_facts, vm_ref(vm.id)).state.startswith("No network") is not is_up
         assert columns["doing"].value(office_facts, vm) == text
         assert columns["state"].tint(office_facts, vm) == tint
         assert ("no network" in _of_vms(office_facts, group).text) is not is_up
