@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from PySide6 import QtGui, QtWidgets
-from PySide6.QtCore import QEvent, QObject, QRect, Qt
+from PySide6.QtCore import QEvent, QModelIndex, QObject, QPersistentModelIndex, QRect, Qt
 from PySide6.QtGui import QAction, QKeyEvent, QPainter
 from PySide6.QtWidgets import QAbstractButton, QAbstractItemView, QMenu, QWidget
 
@@ -135,6 +135,13 @@ def paint_focus_line(view: QAbstractItemView) -> None:
     with QPainter(view.viewport()) as painter:
         painter.setPen(line_pen(colors().accent, _FOCUS_LINE_WIDTH))
         painter.drawRect(line)
+
+
+def move_focus_line(view: QAbstractItemView, *indexes: QModelIndex | QPersistentModelIndex) -> None:
+    """Repaint the rows that `paint_focus_line` has left and reached. Qt would only repaint one cell of each."""
+    for index in indexes:
+        row = view.visualRect(index)
+        view.viewport().update(0, row.top(), view.viewport().width(), row.height())
 
 
 def set_accessible_role(widget: QWidget, role: QAccessible.Role) -> None:

@@ -67,6 +67,10 @@ QScrollBar::add-page, QScrollBar::sub-page { background: none; }
 QHeaderView { background: $raised; }
 QHeaderView::section { background: $raised; border: none; border-bottom: 1px solid $border;
     padding: 5px 8px; font-weight: 600; }
+QHeaderView::up-arrow, QHeaderView::down-arrow { subcontrol-position: top center; top: -2px;
+    width: 12px; height: 12px; }
+QHeaderView::up-arrow { image: url($arrow_up); }
+QHeaderView::down-arrow { image: url($arrow); }
 QHeaderView::section:hover { background: $selected; color: $on_selected; }
 
 QTabWidget::pane { border: none; border-top: 1px solid $border; top: -1px; }

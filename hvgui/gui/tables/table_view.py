@@ -26,7 +26,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
-from hvgui.gui.style.accessibility import paint_focus_line
+from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
 from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, remembered_number, written_together
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -189,6 +189,10 @@ class TableView(QTreeView):
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Open the context menu by mouse or keyboard."""
         self.menu_wanted.emit(menu_position(self, event))
+
+    def currentChanged(self, current: Index, previous: Index) -> None:
+        super().currentChanged(current, previous)
+        move_focus_line(self, current, previous)
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the rows, or the text for an empty table."""

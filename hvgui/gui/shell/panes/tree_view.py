@@ -46,7 +46,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.migration import cpu_shares, share_done
 from hvgui.gui.model.objects import Kind, Ref, ref_of, tree_key
 from hvgui.gui.model.tree_text import cell_text
-from hvgui.gui.style.accessibility import paint_focus_line
+from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
 from hvgui.gui.style.rich_tooltip import RichTip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr, vm_count_text
@@ -207,6 +207,10 @@ class Tree(QTreeView):
             self.page_wanted.emit()
         else:
             super().keyPressEvent(event)
+
+    def currentChanged(self, current: Index, previous: Index) -> None:
+        super().currentChanged(current, previous)
+        move_focus_line(self, current, previous)
 
     def paintEvent(self, event: QPaintEvent) -> None:
         self._rows.lettering.use_font(self.font())
