@@ -19,6 +19,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.panes import tree_pane
 from hvgui.gui.shell.panes.tree_pane import TreePane
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.tables.tree_model import vms_as_mime
@@ -76,6 +77,19 @@ def test_filter_looks_in_the_field_that_is_named(
     assert set(_names(inventory, Ref(Kind.SERVICES))) == wanted
     assert 0 < len(wanted) < len(cluster.vms)
     assert _state(inventory, Ref(Kind.SERVICES))[0] == f"{len(wanted)}"
+
+
+def test_long_list_of_nodes_does_not_hide_the_matching_vms(
+    inventory: TreePane, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def is_open(kind: Kind) -> bool:
+        return inventory.tree.isExpanded(inventory._model.index_of_ref(Ref(kind)))
+
+    inventory.line.setText("state:running")
+    assert (is_open(Kind.NODES), is_open(Kind.SERVICES)) == (True, True)
+    monkeypatch.setattr(tree_pane, "_MAX_ROWS_ABOVE_MATCHES", 2)
+    inventory.line.setText("running")
+    assert (is_open(Kind.NODES), is_open(Kind.SERVICES)) == (False, True)
 
 
 def test_filter_explains_its_fields_and_shortens_its_hint(window: MainWindow, inventory: TreePane) -> None:

@@ -35,6 +35,7 @@ _BESIDE_GROUP = 126
 _BESIDE_HINT = 36
 """Margins of the text field."""
 _MAX_MEASURED = 40
+_MAX_ROWS_ABOVE_MATCHES = 12
 _MAX_LISTED_VMS = 200
 """More VMs are found with the filter, not by scrolling."""
 _AROUND_TREE = 116
@@ -218,14 +219,21 @@ class TreePane(QWidget):
         self._model.cluster_view.folders.typed = text.strip()
         self.line.show_save()
         if text.strip():
-            # Show the matches below Virtual machines, and below the nodes if there are few.
             folders = [tree_key(Ref(Kind.FOLDER, number)) for number in self._model.cluster_view.folders.folders]
-            kinds = (Kind.CLUSTER, Kind.SERVICES, Kind.NODES, Kind.STORAGE, Kind.VOLUMES)
-            self.tree.open_at([*_keys(kinds), *folders, *self._place_keys()])
+            self.tree.open_at([*_keys((Kind.CLUSTER, Kind.SERVICES)), *folders, *self._place_keys()])
+            self._open_short_groups()
         elif self._open_before is not None:
             self._leave_filter(self._open_before)
         self._show_empty_text()
         self.tree.viewport().update()
+
+    def _open_short_groups(self) -> None:
+        """Show the nodes and the storage that match, unless they would push the matching VMs out of view."""
+        open_keys = frozenset(self._place_keys())
+        for key in _keys((Kind.NODES, Kind.STORAGE, Kind.VOLUMES)):
+            index = self._model.index_of(key)
+            is_short = self._rows_below(index, open_keys) <= _MAX_ROWS_ABOVE_MATCHES
+            self.tree.setExpanded(index, is_short or not self._model.vms_shown)
 
     def _leave_filter(self, open_before: list[int]) -> None:
         """Restore the tree after a search, and scroll to the selection."""
