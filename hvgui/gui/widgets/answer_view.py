@@ -58,6 +58,8 @@ class DetailLinks(QWidget):
         self.links: list[QPushButton] = []
         self._details: tuple[Detail, ...] = ()
         self._open = ""
+        self._last_links: list[str] = []
+        """The texts of the last answer that had links. One that is being calculated has none."""
         self._links = hbox(spacing=_LINK_GAP)
         self._wrapped_links = hbox(spring(0), spacing=_LINK_GAP)
         self.row = hbox(self._links, spring(0), spacing=_LINK_GAP)
@@ -70,6 +72,8 @@ class DetailLinks(QWidget):
 
     def show_details(self, details: Sequence[Detail]) -> None:
         """Show a link for each detail. The open one stays open if it's still among them."""
+        if details:
+            self._follow_open_link([detail.link for detail in details])
         self._details = tuple(details)
         while len(self.links) < len(details):
             self.links.append(link_button("", "answer link", partial(self._toggle, len(self.links))))
@@ -79,6 +83,16 @@ class DetailLinks(QWidget):
         show_first(self.links, len(details))
         self._wrap_links()
         self._show_open()
+
+    def _follow_open_link(self, links: list[str]) -> None:
+        """A link such as `Why 5 min?` changes its text with the forecast, and is still the same link."""
+        before = self._last_links
+        self._last_links = links
+        if len(before) != len(links):
+            return
+        changed = [(old, new) for old, new in zip(before, links, strict=True) if old != new]
+        if len(changed) == 1 and changed[0][0] == self._open:
+            self._open = changed[0][1]
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)

@@ -31,6 +31,8 @@ Requests = Callable[[], Iterable[Request]]
 
 _MAX_REMARKS = 8
 """Further sentences of one kind are only counted."""
+_MANY_REMARKS, _EXAMPLES = 50, 2
+"""Of many, only a few examples are listed, so that their number is in view."""
 
 
 class RequestReview(QObject):
@@ -177,13 +179,13 @@ class RequestReview(QObject):
             self._show(self._brief_of(remarks))
 
     def _remarks_on(self, plan: CommandPlan, warnings: list[Remark]) -> list[Remark]:
-        """Return what is lost, the objects that are left out, and the warnings."""
+        """Return what is lost, the warnings, and the objects that are left out."""
         if not plan.going:
             return []
         return [
             *rated_consequences(self._context.cluster, self.ready),
-            *_summed_up(Remark(Rating.WARNING, str(problem)) for _, problem in plan.staying),
             *warnings,
+            *_summed_up(Remark(Rating.WARNING, str(problem)) for _, problem in plan.staying),
             *self.remarks(),
         ]
 
@@ -271,8 +273,9 @@ def _summed_up(remarks: Iterable[Remark]) -> list[Remark]:
     distinct = {remark.text: remark for remark in remarks}.values()
     worst_first = [remark for remark in distinct if remark.rating is Rating.BAD]
     worst_first += [remark for remark in distinct if remark.rating is not Rating.BAD]
-    more = len(worst_first) - _MAX_REMARKS
+    listed = _EXAMPLES if len(worst_first) > _MANY_REMARKS else _MAX_REMARKS
+    more = len(worst_first) - listed
     if more <= 0:
         return worst_first
     text = counted(more, "There is {count} more like these.", "There are {count} more like these.")
-    return [*worst_first[:_MAX_REMARKS], Remark(worst_first[_MAX_REMARKS].rating, text)]
+    return [*worst_first[:listed], Remark(worst_first[listed].rating, text)]

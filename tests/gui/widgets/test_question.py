@@ -7,11 +7,14 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QGuiApplication
 from pytestqt.qtbot import QtBot
 
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.widgets import request_review
+from hvgui.gui.widgets.answer_view import DetailLinks
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import RenameVm
 from stand_in import StandInSession
 
@@ -63,3 +66,33 @@ def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(window: MainWind
     assert question.isVisible()
     assert stand_in.submitted == []
     question.reject()
+
+
+def test_harm_to_many_vms_leads_and_is_counted_in_view(window: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(request_review, "_MANY_REMARKS", 10)
+    vms = window.context.cluster.vms.values()
+    running_count = sum(vm.is_running for vm in vms)
+    assert 10 < running_count < len(vms)
+    question = RequestQuestion(
+        window.context, "Turn off?", lambda: [TurnOffVm(vm.id) for vm in vms], name="turn off", verb="Turn off"
+    )
+    question.review.skips_refused = True
+    question.open()
+    brief = question.answer.brief
+    assert "will lose data" in brief.sentence
+    assert brief.remarks[1].text == f"There are {running_count - 2} more like these."
+    question.reject()
+
+
+def test_open_link_stays_open_when_only_its_figure_changes(qtbot: QtBot) -> None:
+    links = DetailLinks()
+    qtbot.addWidget(links)
+    assumptions = Detail("Assumptions", ("Guessed.",))
+    links.show_details((Detail("Why 5 min?", ("Old.",)), assumptions))
+    links.links[0].click()
+    links.show_details(())
+    links.show_details((Detail("Why 6 min?", ("New.",)), assumptions))
+    assert links.lines.text().endswith("New.")
+    assert links.lines.isVisibleTo(links)
+    links.show_details((Detail("Steps", ("Other.",)), Detail("Figures", ("Other.",))))
+    assert not links.lines.isVisibleTo(links)
