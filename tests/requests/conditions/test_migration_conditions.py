@@ -201,3 +201,13 @@ def test_doubt_about_numa_follows_the_size_of_the_vm(tmp_path: Path) -> None:
     assert numa_gap(cluster) is not None
     cluster.put(small)
     assert numa_gap(cluster) is None
+
+
+@pytest.mark.parametrize("kind", [LiveMigrate, QuickMigrate, MoveVm])
+def test_move_is_doubted_like_its_conditions_when_an_unknown_query_failed(
+    kind: type[LiveMigrate | QuickMigrate | MoveVm], tmp_path: Path
+) -> None:
+    cluster = changed(tmp_path, lambda content: content.update(problems=[{"where": "something new"}]))
+    request = kind(ERP, ELM)
+    assert "M1" in unknown_keys(cluster, request)
+    assert [(problem.code, problem.severity) for problem in request.check(cluster)] == [("not-read", Severity.WARNING)]
