@@ -93,6 +93,12 @@ def forecast_drain(
     return replace(draft, message=message, brief=brief, seconds_of_work=clock() - began_seconds)
 
 
+def drain_uncertainties(cluster: Cluster) -> list[str]:
+    """Return a sentence for each unread fact that could change how a drain goes."""
+    gaps = doubts(cluster, Question.DRAIN)
+    return [f"This forecast isn't certain, because {gap_clause(cluster, gap)}." for gap in gaps]
+
+
 def _message_and_brief(
     draft: Forecast, world: World, fork: World, drains: Sequence[Drain], events: Sequence[Event]
 ) -> tuple[str, Brief]:
@@ -101,8 +107,7 @@ def _message_and_brief(
     text = _result_text(draft.result, in_seconds(fork.now_ns - world.now_ns), draft.tasks, draft.time_range)
     left_behind = [sentence for drain in drains for sentence in _left_behind(fork, drain, events)]
     drives_text = _drives_text(before, fork.cluster)
-    gaps = doubts(before, Question.DRAIN)
-    uncertainties = [f"This forecast isn't certain, because {gap_clause(before, gap)}." for gap in gaps[:1]]
+    uncertainties = drain_uncertainties(before)[:1]
     sentences = (
         text,
         doubt_of(draft.time_range),

@@ -20,6 +20,7 @@ from hvgui.gui.model.measured import compared_with_forecast, silence_text
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.sentences import progress_text, troubles_of
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.drains import drain_uncertainties
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.lab.messages.measured_work import MeasuredDrain
 from hvgui.requests.core.problems import blockers
@@ -107,6 +108,8 @@ def _doubts(job: DrainJob) -> list[Remark]:
         doubts.append(Remark(Rating.WARNING, tr("No other node can host the VMs of the last nodes.")))
     if silence := silence_text(job.cluster, job.nodes):
         doubts.append(Remark(Rating.UNKNOWN, silence))
+    if job.goal in (Goal.SHUT_DOWN, Goal.FAIL_BACK):  # The forecast of a drain says this itself.
+        doubts += [Remark(Rating.UNKNOWN, sentence) for sentence in drain_uncertainties(job.cluster)[:1]]
     return doubts
 
 

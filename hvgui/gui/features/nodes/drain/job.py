@@ -25,6 +25,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.live_query import user_changes
 from hvgui.gui.moves.move import MoveCourse, VmMove
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.drains import drain_uncertainties
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.conditions.migration_fixes import eject_local_discs
@@ -72,9 +73,10 @@ class DrainDraft(Draft):
 
     def what_was_checked(self, cluster: Cluster) -> Detail:
         """List the warnings. The forecast says most of them better, but they also say what to do."""
-        lines = [str(problem) for problem in self.problems]
+        uncertainties = drain_uncertainties(cluster)
+        lines = [*map(str, self.problems), *uncertainties]
         for request, problems in self.checks:
-            if not problems:
+            if not problems and not uncertainties:
                 lines.append(tr("{request}: the checks have found nothing in the way.", request=request.title(cluster)))
         return Detail("What was checked", tuple(dict.fromkeys(lines)))
 

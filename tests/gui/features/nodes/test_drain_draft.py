@@ -1,0 +1,37 @@
+"""What Drain lists as checked agrees with its answer."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from barely_read import barely_read, barely_read_record
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.features.nodes.drain.answer import _doubts
+from hvgui.gui.features.nodes.drain.job import DrainDraft, Goal
+from hvgui.gui.jobs.draft import CheckedRequest
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+
+
+@pytest.fixture
+def cluster(tmp_path: Path) -> Cluster:
+    inventory = barely_read()
+    del inventory["hosts"][2], inventory["vms"][-1]
+    return Cluster(barely_read_record(tmp_path, inventory))
+
+
+def test_checks_give_no_all_clear_when_another_node_is_unread(cluster: Cluster) -> None:
+    lines = DrainDraft(checks=(CheckedRequest(DrainNode(NodeId(1)), ()),)).what_was_checked(cluster).lines
+    assert "This forecast isn't certain, because HV3 couldn't be read." in lines
+    assert not any("nothing in the way" in line for line in lines)
+
+
+@pytest.mark.parametrize("goal", [Goal.SHUT_DOWN, Goal.FAIL_BACK])
+def test_answer_is_doubted_when_its_forecast_is_not_that_of_a_drain(cluster: Cluster, goal: Goal) -> None:
+    job: Any = SimpleNamespace(cluster=cluster, nodes=(NodeId(1),), goal=goal)
+    assert [remark.rating for remark in _doubts(job)] == [Rating.UNKNOWN]
