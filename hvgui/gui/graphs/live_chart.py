@@ -397,8 +397,10 @@ class _LivePlot(Plot):
             # The dashed line would strike the label through.
             line_pixels = (float(curve.forecast[0][-1]) - fast.x()) / (end - start) * self.columns
             has_room = line_pixels + fast_size.width() + slow_size.width() + 7 * _LABEL_GAP < band_pixels
-            if has_room and line_pixels < 2 * fast_size.width():
+            if has_room and line_pixels < fast_size.width() / 2:
                 fast_left += max(0.0, line_pixels)
+            elif line_pixels < 2 * fast_size.width():  # Beyond the line, it would be far from its edge.
+                fast_left = -_LABEL_GAP - fast_size.width()
         top = -fast_size.height() - 2
         fast_top = top
         fast_end, slow_end = (float(values[-1]) for _, values in curve.edges)

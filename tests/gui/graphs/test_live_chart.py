@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from typing import Any, cast
+
 import numpy as np
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.graphs.live_chart import LiveChart, with_jumps
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.live_chart import Curve, LiveChart, with_jumps
 
 
 def test_steady_copy_is_no_ramp_when_a_fast_clock_leaves_samples_out() -> None:
@@ -25,3 +28,18 @@ def test_axis_counts_from_the_start_of_a_job_that_is_over(qtbot: QtBot) -> None:
     chart.show_curves((), 300.0, began_seconds=137.0, span=(135.0, 160.0))
     assert chart.drawing is not None
     assert chart._time_ticks(chart.drawing, 4) == [(137.0, "0 s"), (147.0, "10 s"), (157.0, "20 s")]
+
+
+def test_label_stays_at_its_edge_when_the_forecast_ends_close_to_it(qtbot: QtBot) -> None:
+    chart = LiveChart("Memory", Quantity.BYTES)
+    qtbot.addWidget(chart)
+    chart.resize(820, 200)
+    fast, expected, slow = ((np.array([0.0, end]), np.array([100.0, 0.0])) for end in (30.0, 42.0, 70.0))
+    curve = Curve("Left", ColorRole.MAIN, forecast=expected, edges=(fast, slow), edge_labels=("fast migration", "slow"))
+    chart.show()
+    chart.show_curves((curve,), 0.0, span=(-5.0, 75.0))
+    qtbot.waitUntil(lambda: chart._plot is not None)
+    chart.grab()
+    label = cast("Any", chart._plot)._edge_labels[0]
+    assert label.x() == 30.0
+    assert label.transform().dx() < 10
