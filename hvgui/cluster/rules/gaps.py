@@ -128,6 +128,12 @@ def is_memory_unread(cluster: Cluster, node: NodeId) -> bool:
     return any(node in left.nodes for gap in unread if (left := open_part(cluster, gap)))
 
 
+def has_unread_vms(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node's own list of VMs wasn't read, so that it may have more VMs and load than the lab has."""
+    gaps = (gap for gap in cluster.gaps.gaps if gap.topic in (Topic.NODE, Topic.VMS) and node in gap.nodes)
+    return any(gap.cause not in (GapCause.NOT_ASKED, GapCause.UNANSWERED) for gap in gaps)
+
+
 def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
     """Return a gap that leaves open how much memory a node has free: of the node itself, or of VMs on it."""
     noted = _noted_gaps(cluster)

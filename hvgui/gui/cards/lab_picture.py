@@ -26,7 +26,17 @@ from hvgui.gui.cards.shading import Key, Shades, TileColoring, fullness_tone, sh
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.labels.following import is_unanswered, silence_text
-from hvgui.gui.model.labels.nodes import as_shown, grouped_nodes, node_look, node_state, node_tone, short_node_state
+from hvgui.gui.model.labels.nodes import (
+    as_shown,
+    grouped_nodes,
+    is_load_unknown,
+    node_icon,
+    node_look,
+    node_state,
+    node_tone,
+    node_vms_text,
+    short_node_state,
+)
 from hvgui.gui.model.labels.running_jobs import time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, metric_value, part_of, percent
 from hvgui.gui.model.labels.storage import coordinator_text, place_text, volumes_text
@@ -134,7 +144,7 @@ class PictureMaker:
 
     def _card(self, node: Node, shades: Shades, outlines: list[VmTile]) -> NodeCard:
         cluster = self._view.cluster
-        sample = self._view.sample
+        sample = None if is_load_unknown(cluster, node.id) else self._view.sample
         own = self._tiles(node)
         node = as_shown(cluster, node)
         cpu_shares = sample.node_cpu_share if sample is not None and node.is_up else None
@@ -151,10 +161,10 @@ class PictureMaker:
             (*own.tiles, *outlines) if outlines else own.tiles,
             shades[own.ids].tobytes(),
             own.resting,
-            (node_look(node)[0], tone or "muted"),
+            node_icon(cluster, node) if is_well else (node_look(node)[0], tone or "muted"),
             state="" if is_well else self._state(node, own.records),
             tone="" if is_well else state_tone,
-            count=counted(len(own.records), "{count} VM", "{count} VMs"),
+            count=node_vms_text(cluster, node.id, len(own.records)),
             footer="" if last_known else _footer(cluster, node, own.tiles, outlines, landings),
             cpu_percent=None if cpu < 0 else round(100 * cpu),
             offer=self.offers.get(node_ref(node.id)),
@@ -294,13 +304,14 @@ class PictureMaker:
         elif ref.kind is Kind.NODE and ref.node in cluster.nodes:
             node = cluster.nodes[ref.node]
             yield from (node.name, node_state(node), node.place)
-            yield counted(len(cluster.vms_on(node.id)), "{count} virtual machine", "{count} virtual machines")
+            yield node_vms_text(cluster, node.id, len(cluster.vms_on(node.id)), is_short=False)
             yield from self._last_known(node)
             if node.is_up and node.unanswered_since_ns is None:
                 free = part_of(max(0, cluster.free_bytes_on(node.id)), node.memory_for_vms_bytes)
                 is_unread = is_memory_unread(cluster, node.id)
                 yield tr("Its memory wasn't read" if is_unread else "{free} of memory free", free=free)
-                cpu = metric_value(None if sample is None else sample.node_cpu_share, node.id)
+                shares = None if sample is None or is_load_unknown(cluster, node.id) else sample.node_cpu_share
+                cpu = metric_value(shares, node.id)
                 yield "" if cpu < 0 else tr("CPU usage {share}", share=percent(cpu))
         elif ref.kind is Kind.VOLUME and ref.number in cluster.volumes:
             volume = cluster.volumes[VolumeId(ref.number)]

@@ -29,7 +29,7 @@ from hvgui.gui.model.labels.network import (
     switch_of,
     switch_state,
 )
-from hvgui.gui.model.labels.nodes import as_shown
+from hvgui.gui.model.labels.nodes import as_shown, node_vms_text
 from hvgui.gui.model.labels.pool_states import pool_text
 from hvgui.gui.model.labels.releases import upgrade_text
 from hvgui.gui.model.labels.storage import lun_text, use_text, volume_text
@@ -181,11 +181,11 @@ def _vm(cluster_view: ClusterView, ref: Ref) -> StateLine:
 def _node(cluster_view: ClusterView, ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
     node = as_shown(cluster, cluster.nodes[ref.node])
-    vm_count = len(cluster.vms_on(ref.node))
+    vms = node_vms_text(cluster, node.id, len(cluster.vms_on(node.id)), is_short=False)
     template = "{vms}, {memory} of memory."
     if is_memory_unread(cluster, node.id):
         template = "{vms}. Its memory wasn't read."
-    rest = tr(template, vms=vm_count_text(vm_count), memory=format_bytes(node.memory_bytes))
+    rest = tr(template, vms=vms, memory=format_bytes(node.memory_bytes))
     rest = _with_age(rest, cluster_view, node)
     state = tr("{state}.", state=node_text(cluster, ref.node))
     if node.unanswered_since_ns is not None and node.is_up:

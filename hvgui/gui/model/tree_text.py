@@ -10,6 +10,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.gaps import has_unread_vms
 from hvgui.cluster.rules.switches import NetworkOutages, has_no_network
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
@@ -19,7 +20,7 @@ from hvgui.gui.model.labels.balancing import OVERLOADED_ICON, badge_text, is_ove
 from hvgui.gui.model.labels.failover import place_contents, place_state, place_tint, place_title
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import link_look, link_state, network_state, network_tint, switch_state, switch_tint
-from hvgui.gui.model.labels.nodes import as_shown, is_simply_up, node_look
+from hvgui.gui.model.labels.nodes import as_shown, is_simply_up, node_icon, node_vms_text
 from hvgui.gui.model.labels.pool_states import pool_text
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.labels.storage import coordinator_text, lun_text, use_text, volume_text, volumes_text
@@ -149,7 +150,7 @@ def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
 def _node_icon(cluster: Cluster, node: Node) -> tuple[str, str]:
     if is_overloaded(cluster, node.id):
         return OVERLOADED_ICON
-    return node_look(as_shown(cluster, node))
+    return node_icon(cluster, as_shown(cluster, node))
 
 
 def _infrastructure_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
@@ -206,7 +207,7 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | 
         is_fine = is_fine and not is_last_known(cluster, vm) and not has_no_network(cluster, vm)
         return ("", "") if vm.state is VmState.RUNNING and is_fine else None
     if ref.kind is Kind.NODE and _is_plain_node(cluster, ref.node):
-        return f"{len(cluster.vms_on(ref.node)):,}", "muted"
+        return tr("Not read") if has_unread_vms(cluster, ref.node) else f"{len(cluster.vms_on(ref.node)):,}", "muted"
     if ref.kind is Kind.VOLUME and cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][1] == "good":
         volume = cluster.volumes[VolumeId(ref.number)]
         if not is_use_known(cluster, volume):
@@ -239,7 +240,7 @@ def tool_tip(cluster_view: ClusterView, ref: Ref) -> str:
     if ref.kind is Kind.NODE:
         node = cluster.nodes[ref.node]
         running = sum(task.state is TaskState.RUNNING for task in cluster.tasks_on(ref.node))
-        vms = counted(len(cluster.vms_on(ref.node)), "{count} VM", "{count} VMs")
+        vms = node_vms_text(cluster, ref.node, len(cluster.vms_on(ref.node)))
         tip = tr("{name} – {state}, {vms}", name=node.name, state=node_text(cluster, ref.node), vms=vms)
         if running:
             tip += "\n" + counted(running, "{count} task in progress", "{count} tasks in progress")

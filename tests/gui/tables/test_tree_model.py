@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import msgspec
 import pytest
 from PySide6.QtCore import QObject, QPersistentModelIndex, Qt
 from PySide6.QtTest import QAbstractItemModelTester
 from pytestqt.qtbot import QtBot
 
+from barely_read import barely_read, barely_read_record
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -20,11 +23,12 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, ref_of, tree_key, vm_ref
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.model.tree_text import cell_icon, state_text
+from hvgui.gui.model.tree_text import cell_icon, in_place_of_state, state_text
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_of_mime
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.nodes.servers import NewServer
+from scripted_session import sample
 from stand_in import StandInSession
 
 
@@ -279,3 +283,27 @@ def test_running_vm_without_its_network_is_not_shown_as_healthy(
         assert columns["doing"].value(office_facts, vm) == text
         assert columns["state"].tint(office_facts, vm) == tint
         assert ("no network" in _of_vms(office_facts, group).text) is not is_up
+
+
+@pytest.mark.usefixtures("qapp")
+@pytest.mark.parametrize(
+    ("has_role", "count", "header"),
+    [(False, "VMs not read", "Up. VMs not read."), (True, "1 VM or more", "Up. 1 virtual machine or more.")],
+)
+def test_unread_node_looks_neither_healthy_nor_idle(has_role: bool, count: str, header: str, tmp_path: Path) -> None:
+    inventory = barely_read()
+    del inventory["hosts"][2], inventory["vms"][-1]
+    if not has_role:
+        del inventory["groups"][-1], inventory["resources"][-1]
+    session = StandInSession(barely_read_record(tmp_path, inventory))
+    bridge = Bridge(session)  # type: ignore[arg-type]
+    view = ClusterView(bridge)
+    session.say(samples=(sample(0, vms=6),))
+    _catch_up(bridge, view)
+    bridge.stop()
+    _, read, unread = PictureMaker(view).picture().groups[0].cards
+    assert (read.icon[1], read.count, read.cpu_percent is None) == ("good", "1 VM", False)
+    assert (unread.icon[1], unread.count, unread.cpu_percent) == ("muted", count, None)
+    assert in_place_of_state(view, node_ref(2)) == ("Not read", "muted")
+    assert cell_icon(view, node_ref(2))[1] == "muted"
+    assert state_line(view, node_ref(2)).rest.startswith(header)

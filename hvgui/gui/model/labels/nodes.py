@@ -14,13 +14,15 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.fault_domains import FaultDomain
+from hvgui.cluster.rules.gaps import has_unread_vms
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured, lacks_domain
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES
 from hvgui.gui.model.objects import place_ref
-from hvgui.gui.style.translate import tr
+from hvgui.gui.model.terms import is_simulated
+from hvgui.gui.style.translate import counted, tr, vm_count_text
 from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
@@ -155,6 +157,25 @@ def node_tone(node: Node) -> str:
     """Return `good` for a healthy node, otherwise the tint of its icon."""
     tint = node_look(node)[1]
     return "" if tint == "muted" else tint
+
+
+def node_icon(cluster: Cluster, node: Node) -> tuple[str, str]:
+    """Return `node_look`, except that a node that wasn't read doesn't look healthy."""
+    drawing, tint = node_look(node)
+    return drawing, "muted" if tint == "good" and has_unread_vms(cluster, node.id) else tint
+
+
+def node_vms_text(cluster: Cluster, node: NodeId, count: int, *, is_short: bool = True) -> str:
+    """Return `16 VMs`. If the node's VMs weren't read, the lab only has those that the cluster lists as roles."""
+    text = counted(count, "{count} VM", "{count} VMs") if is_short else vm_count_text(count)
+    if not has_unread_vms(cluster, node):
+        return text
+    return tr("{vms} or more", vms=text) if count else tr("VMs not read")
+
+
+def is_load_unknown(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node's load is simulated without all of its VMs. That of a real cluster is measured."""
+    return has_unread_vms(cluster, node) and is_simulated()
 
 
 def grouped_nodes(nodes: list[Node]) -> Iterator[tuple[str, int, list[Node]]]:

@@ -12,11 +12,13 @@ from PySide6.QtWidgets import QStackedWidget, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.gaps import has_unread_vms
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.before_after import BeforeAfter, ClusterChange
 from hvgui.gui.cards.picture import NodeCard
 from hvgui.gui.features.health.what_if.answer import only_low_on_memory
+from hvgui.gui.model.labels.nodes import node_vms_text
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_model import Column, Number, TableKind, TableModel
@@ -108,15 +110,17 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome) -> ClusterChange:
     tooltips = {
         vm_ref(fate.vm): f"{_result(context, fate)}\n{_clients(fate)}" for fate in outcome.fates[:_MAX_TOOLTIPS]
     }
-    dress = partial(_changed_card, outcome, targets, len(cluster.nodes) <= _MAX_NODES_WITH_WORDS)
+    dress = partial(_changed_card, cluster, outcome, targets)
     return ClusterChange(cluster.nodes, cluster.vms, targets, dress, troubles, tooltips)
 
 
 def _changed_card(
-    outcome: WhatIfOutcome, targets: dict[VmId, NodeId], has_room: bool, card: NodeCard, is_after: bool
+    cluster: Cluster, outcome: WhatIfOutcome, targets: dict[VmId, NodeId], card: NodeCard, is_after: bool
 ) -> NodeCard:
     """Return a node's card before or after. An outcome has no metrics, so it shows what happens to the VMs instead."""
     tiles = [tile for tile in card.tiles if not tile.is_outline]
+    if has_unread_vms(cluster, node := NodeId(card.node)):
+        card = replace(card, icon=(card.icon[0], "muted"), count=node_vms_text(cluster, node, len(tiles)))
     moving = sum(tile.vm in targets for tile in tiles)
     offline = sum(tile.tone == "bad" for tile in tiles)
     if not is_after:
@@ -141,6 +145,7 @@ def _changed_card(
         state = tr("Low on memory")
     else:
         state = tr("Overloaded")
+    has_room = len(cluster.nodes) <= _MAX_NODES_WITH_WORDS
     return replace(card, icon=("alert-triangle", "warning"), state=state if has_room else "", tone="warning")
 
 
