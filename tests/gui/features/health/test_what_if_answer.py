@@ -11,8 +11,10 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.cards.picture import NodeCard, VmTile
 from hvgui.gui.features.health.what_if.answer import badness_of, case_brief
 from hvgui.gui.features.health.what_if.cases import CaseKind, cases_of_kind
+from hvgui.gui.features.health.what_if.picture import change_of
 from hvgui.lab.health.check import first_look
 from hvgui.lab.what_if.analysis import cases_of, run_study
 from hvgui.lab.what_if.failure_preview import preview_failure
@@ -81,3 +83,13 @@ def test_lost_site_is_red_in_every_trial_and_only_amber_as_a_finding() -> None:
     assert (worst.case, case_brief(worst, world.cluster, report).rating) == (card.case, Rating.BAD)
     assert preview_failure(world, [FailPlace(worst.case.failure.place)], lambda: None).brief.rating is Rating.BAD
     assert card.rating is Rating.WARNING
+
+
+@pytest.mark.parametrize(
+    ("fate", "remark"),
+    [(replace(MOVED, is_cut_off=True), "1 VM arrives, 1 has no network"), (VmFate(VmId(0), None), "1 stays offline")],
+)
+def test_card_tells_vms_without_network_from_offline_ones(fate: VmFate, remark: str) -> None:
+    change = change_of(three_nodes(), WhatIfOutcome(DRAIN, (fate,)))
+    tile = VmTile(fate.vm, "VM00", 1, *change.troubles[fate.vm])
+    assert change.dress(NodeCard(N2, "NODE2", 2, (tile,)), True).remark == remark

@@ -110,24 +110,31 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome) -> ClusterChange:
     tooltips = {
         vm_ref(fate.vm): f"{_result(context, fate)}\n{_clients(fate)}" for fate in outcome.fates[:_MAX_TOOLTIPS]
     }
-    dress = partial(_changed_card, cluster, outcome, targets)
+    dress = partial(_changed_card, cluster, outcome, targets, {fate.vm for fate in outcome.stays_down})
     return ClusterChange(cluster.nodes, cluster.vms, targets, dress, troubles, tooltips)
 
 
 def _changed_card(
-    cluster: Cluster, outcome: WhatIfOutcome, targets: dict[VmId, NodeId], card: NodeCard, is_after: bool
+    cluster: Cluster,
+    outcome: WhatIfOutcome,
+    targets: dict[VmId, NodeId],
+    down: set[VmId],
+    card: NodeCard,
+    is_after: bool,
 ) -> NodeCard:
     """Return a node's card before or after. An outcome has no metrics, so it shows what happens to the VMs instead."""
     tiles = [tile for tile in card.tiles if not tile.is_outline]
     if has_unread_vms(cluster, node := NodeId(card.node)):
         card = replace(card, icon=(card.icon[0], "muted"), count=node_vms_text(cluster, node, len(tiles)))
     moving = sum(tile.vm in targets for tile in tiles)
-    offline = sum(tile.tone == "bad" for tile in tiles)
+    offline = sum(tile.vm in down for tile in tiles)
+    cut_off = sum(tile.tone == "bad" and tile.vm not in down for tile in tiles)
     if not is_after:
         return replace(card, remark=counted(moving, "{count} VM leaves", "{count} VMs leave") if moving else "")
     parts = (
         counted(moving, "{count} VM arrives", "{count} VMs arrive") if moving else "",
         counted(offline, "{count} stays offline", "{count} stay offline") if offline else "",
+        counted(cut_off, "{count} has no network", "{count} have no network") if cut_off else "",
     )
     card = replace(card, remark=", ".join(filter(None, parts)))
     if card.node in outcome.case.nodes and outcome.case.kind.is_loss:
