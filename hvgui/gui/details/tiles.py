@@ -22,7 +22,6 @@ from hvgui.gui.cards.card_style import box, faded
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import lacking_nodes, link_look, link_state, switch_of
-from hvgui.gui.model.labels.nodes import is_load_unknown
 from hvgui.gui.model.labels.sources import SourceMark, mark_of
 from hvgui.gui.model.labels.states import count_or_dash, percent, rate_or_dash
 from hvgui.gui.model.labels.storage import coordinator_text, lun_text, volume_text
@@ -157,9 +156,8 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     if is_measured(node):
         used = format_bytes(memory_used_bytes(cluster_view, ref))
         memory = tr("{used} of {whole}", used=used, whole=format_bytes(node.memory_bytes))
-    cpu = -1.0 if is_load_unknown(cluster_view.cluster, node.id) else node_cpu(cluster_view, ref)
     return (
-        ValueTile(tr("CPU usage"), percent(cpu), trend="cpu", full=1.0),
+        ValueTile(tr("CPU usage"), percent(node_cpu(cluster_view, ref)), trend="cpu", full=1.0),
         ValueTile(tr(memory_caption), memory, trend="memory", full=node.memory_bytes),
         ValueTile(tr("Sent"), rate_or_dash(sent), trend="network"),
         ValueTile(tr("Received"), rate_or_dash(received)),

@@ -7,11 +7,12 @@ from functools import partial
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.rules.gaps import doubt_on_free_memory, has_unread_vms, is_memory_unread
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
-from hvgui.gui.model.labels.nodes import as_shown, node_look, node_state
+from hvgui.gui.model.labels.nodes import as_shown, is_load_unknown, node_icon, node_look, node_state
 from hvgui.gui.model.labels.states import percent, rate_or_dash
 from hvgui.gui.model.objects import Ref, node_ref
 from hvgui.gui.model.tree import name_key
@@ -25,7 +26,7 @@ def _state_tint(view: ClusterView, node: Node) -> str:
 
 def node_cpu(view: ClusterView, ref: Ref) -> float:
     """Return the share of the node's processors in use, 0..1, or -1 if unknown."""
-    if view.cluster.nodes[ref.node].is_up:
+    if view.cluster.nodes[ref.node].is_up and not is_load_unknown(view.cluster, ref.node):
         return sampled(view, "node_cpu_share", ref.number)
     return -1.0
 
@@ -40,14 +41,20 @@ def is_measured(node: Node) -> bool:
     return node.has_power and node.unanswered_since_ns is None
 
 
+def _vm_count(view: ClusterView, node: Node) -> int | None:
+    if has_unread_vms(view.cluster, node.id):
+        return None
+    return len(view.cluster.vms_on(node.id))
+
+
 def _memory(view: ClusterView, node: Node) -> tuple[int, int] | None:
-    if is_measured(node):
+    if is_measured(node) and not is_memory_unread(view.cluster, node.id):
         return (memory_used_bytes(view, node_ref(node.id)), node.memory_bytes)
     return None
 
 
 def _available(view: ClusterView, node: Node) -> int | None:
-    if node.is_up and is_measured(node):
+    if node.is_up and is_measured(node) and not doubt_on_free_memory(view.cluster, node.id):
         return max(0, view.cluster.free_bytes_on(node.id))
     return None
 
@@ -82,7 +89,7 @@ NODE_TABLE = TableKind(
             lambda _, node: node.name,
             16,
             order=name_key,
-            icon=lambda view, node: node_look(as_shown(view.cluster, node)),
+            icon=lambda view, node: node_icon(view.cluster, as_shown(view.cluster, node)),
         ),
         Column("state", "State", lambda view, node: node_state(as_shown(view.cluster, node)), 21, tint=_state_tint),
         Column(
@@ -92,7 +99,7 @@ NODE_TABLE = TableKind(
             8,
             explanation="The release of Windows Server that the node runs.",
         ),
-        Number("vms", "VMs", lambda view, node: len(view.cluster.vms_on(node.id)), 7, "{:,}".format),
+        Number("vms", "VMs", _vm_count, 7, "{:,}".format),
         LiveNumber("cpu", "CPU usage", lambda view, node: node_cpu(view, node_ref(node.id)), 10, percent),
         LiveNumber("memory", "Memory in use", _memory, 16, _memory_text),
         LiveNumber(

@@ -13,6 +13,7 @@ from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off, open_gaps_of
 from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.unread_sizes import has_unread_file_size, max_files_bytes
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import format_bytes
@@ -51,7 +52,12 @@ def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iter
     yield from _state_problems(cluster, vm)
     if vm.state.holds_memory:
         yield from real_room_problems(cluster, to)
-    # A failed query that hvgui can't place may have been about anything, so it leaves the conditions unknown too.
+    if is_imported(cluster):
+        yield from _unknown_query_problems(cluster, vm, to)
+
+
+def _unknown_query_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """A failed query that hvgui can't place may have been about anything, so it leaves the conditions unknown too."""
     for gap in islice(open_gaps_of(cluster, (Topic.UNKNOWN_QUERY,), (), vm.id), 1):
         text = f"It isn't known whether a move to {cluster.nodes[to].name} works, because {gap_clause(cluster, gap)}."
         yield warning("not-read", text, gap_remedy(cluster, gap))

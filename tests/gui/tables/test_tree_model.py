@@ -25,6 +25,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, ref_of, tree
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.tree_text import cell_icon, in_place_of_state, state_text
 from hvgui.gui.shell.panes.tree_view import Tree
+from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_of_mime
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.nodes.servers import NewServer
@@ -306,4 +307,7 @@ def test_unread_node_looks_neither_healthy_nor_idle(has_role: bool, count: str, 
     assert (unread.icon[1], unread.count, unread.cpu_percent) == ("muted", count, None)
     assert in_place_of_state(view, node_ref(2)) == ("Not read", "muted")
     assert cell_icon(view, node_ref(2))[1] == "muted"
+    columns = [column for column in NODE_TABLE.columns if column.id in ("vms", "cpu", "memory", "free")]
+    assert [column.written(view, view.cluster.nodes[2]) for column in columns] == ["", "–", "", ""]
+    assert all(column.written(view, view.cluster.nodes[1]) not in ("", "–") for column in columns)
     assert state_line(view, node_ref(2)).rest.startswith(header)
