@@ -21,6 +21,7 @@ from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, Profile
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA, default_host_reserve_bytes
+from hvgui.cluster.values.units import GIB
 
 Subject = VirtualMachine | Node | Link | Volume | San | Profile
 """What has inputs. The profile stands for the cluster."""
@@ -31,6 +32,8 @@ ASSUMED_HOST_RESERVE = Origin(Source.ASSUMED, HOST_RESERVE_FORMULA)
 ASSUMED_MIGRATION_SPEED = Origin(Source.ASSUMED, "published measurements of other clusters")
 SIZES = (Input.NODE_MEMORY, Input.NODE_PROCESSORS, Input.VM_MEMORY, Input.VM_PROCESSORS, Input.VOLUME_SIZE)
 """The inputs that a fix or a purchase changes too, so that only a correction says what they really are."""
+ASSUMED_DISK_BYTES = 60 * GIB
+"""What the import gives a disk whose virtual size is missing."""
 _NETWORKS_PER_NODE = 2**16
 
 
@@ -99,6 +102,11 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
         if what is Input.MIGRATION_SPEED:
             return _on_this_release(cluster, origin)
         return origin
+    if what is Input.DISK_SIZES and origin is not None and origin.source.is_guess and imported:
+        # A change to another disk says nothing about the one that wasn't read.
+        disks = subject.disks if isinstance(subject, VirtualMachine) else ()
+        if any(disk.size_bytes == ASSUMED_DISK_BYTES for disk in disks):
+            return origin
     if what is Input.HOST_RESERVE and isinstance(subject, Node) and has_assumed_reserve(subject):
         return ASSUMED_HOST_RESERVE
     if not cluster.sources.origins:

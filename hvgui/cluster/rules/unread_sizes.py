@@ -8,11 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.sources import origin_of
-from hvgui.cluster.values.units import GIB
-
-ASSUMED_DISK_BYTES = 60 * GIB
-"""What the import gives a disk whose virtual size is missing."""
+from hvgui.cluster.rules.sources import ASSUMED_DISK_BYTES, origin_of
 
 
 def has_unread_file_size(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -29,6 +25,11 @@ def has_assumed_disk(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether the virtual size of one of a VM's disks is a guess."""
     origin = origin_of(cluster, Input.DISK_SIZES, vm)
     return origin is not None and origin.source.is_guess
+
+
+def has_assumed_size(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> bool:
+    """Return whether the virtual size of a disk may be a guess. The import only notes that for the VM as a whole."""
+    return disk.size_bytes == ASSUMED_DISK_BYTES and has_assumed_disk(cluster, vm)
 
 
 def max_unread_bytes(cluster: Cluster, vm: VirtualMachine, files: Iterable[VirtualDisk] | None = None) -> int:

@@ -34,9 +34,9 @@ from hvgui.cluster.rules.gaps import (
     open_gaps_of,
 )
 from hvgui.cluster.rules.guests import may_lack_components
-from hvgui.cluster.rules.sources import Subject, is_size_known, origin_of
+from hvgui.cluster.rules.sources import ASSUMED_DISK_BYTES, Subject, is_size_known, origin_of
 from hvgui.cluster.rules.switches import uncommon_switches
-from hvgui.cluster.rules.unread_sizes import ASSUMED_DISK_BYTES, has_assumed_disk
+from hvgui.cluster.rules.unread_sizes import has_assumed_disk
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.core.guesses import GuessedRefusal

@@ -12,7 +12,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.protection import CHECKPOINT_FILES
-from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import (
     MAX_MBR_BYTES,
     Controller,
@@ -34,11 +33,12 @@ from hvgui.cluster.rules.effects import (
 )
 from hvgui.cluster.rules.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.unread_sizes import has_assumed_size
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import is_replicated
-from hvgui.requests.checks.assumptions import is_guess, unless_space_is_assumed
+from hvgui.requests.checks.assumptions import unless_space_is_assumed
 from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text
 from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.checks.needed_files import needed_file_problems
@@ -141,7 +141,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 
     def _size_problems(self, cluster: Cluster, disk: VirtualDisk) -> Iterator[Problem]:
         most_bytes = MAX_VHD_BYTES if is_vhd(cluster, disk) else cluster.profile.limits.vhd_bytes
-        is_size_guessed = is_guess(cluster, Input.DISK_SIZES, cluster.vms[self.vm])
+        is_size_guessed = has_assumed_size(cluster, cluster.vms[self.vm], disk)
         if self.size_bytes <= disk.size_bytes:
             yield self._not_larger_problem(disk, is_size_guessed=is_size_guessed)
         elif self.new_bytes > most_bytes:
@@ -213,7 +213,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 
 
 def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
-    if is_guess(cluster, Input.DISK_SIZES, vm):
+    if has_assumed_size(cluster, vm, disk):
         text = f"The size of {disk.name} may not have been read, so it isn't known by how much it grows."
         remedy = "Look that up first, or read the cluster again."
         yield UnreadValue("not-read", text, remedy, Severity.WARNING, refusal_code="size")
