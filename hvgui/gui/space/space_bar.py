@@ -84,7 +84,8 @@ class SpaceBar(PaintedChart):
         if picture.excess_bytes:
             excess = format_bytes(picture.excess_bytes)
             sentences.append(tr("{size} of memory files aren't counted", size=excess))
-        if picture.growth_bytes and not self._change.is_leaving:
+        is_all_read = not any(part.is_minimum for part in picture.parts)
+        if picture.growth_bytes and is_all_read and not self._change.is_leaving:
             grown = format_bytes(picture.taken_bytes + picture.growth_bytes)
             sentences.append(tr("The disks can grow to {size}", size=grown))
         return ". ".join(sentences)

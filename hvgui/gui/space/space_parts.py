@@ -264,7 +264,7 @@ def _vm_note(space: VmSpace) -> str:
         sentences.append(tr("{size} of that is still being written.", size=format_bytes(space.arriving_bytes)))
     if space.memory_bytes:
         sentences.append(tr("That includes a memory file of {size}.", size=format_bytes(space.memory_bytes)))
-    if space.growth_bytes:
+    if space.growth_bytes and not space.is_minimum:
         sentences.append(tr("Its disks can grow by {size}.", size=format_bytes(space.growth_bytes)))
     return " ".join(sentences)
 

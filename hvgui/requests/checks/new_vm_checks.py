@@ -28,6 +28,7 @@ from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.consistency import MAX_FIGURE, inconsistencies, is_valid_region, out_of_range, vm_beyond_limits
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun
 from hvgui.cluster.rules.switches import free_macs, mac_text, macs_left, pool_of
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, one_line
 from hvgui.requests.checks.assumptions import unless_space_is_assumed
@@ -404,9 +405,13 @@ def room_problems(
     growth_bytes = growth_of(machine, home) + growth_there
     left_bytes = free_there - needed_bytes
     if growth_bytes > left_bytes:
+        text = overcommitted_text(name, growth_bytes, left_bytes)
+        if has_unread_file_size(cluster, machine):
+            # Both figures would count that file as empty.
+            text = f"The disks on {name} may grow by more than will be free."
         yield warning(
             "overcommitted",
-            overcommitted_text(name, growth_bytes, left_bytes),
+            text,
             "If the volume becomes full, its virtual machines are paused until there is free space.",
         )
 

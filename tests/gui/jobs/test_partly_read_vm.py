@@ -6,9 +6,11 @@ from barely_read import GB, barely_read, barely_read_record
 from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.ids import VolumeId
+from hvgui.gui.features.storage.disks.slot_cards import CardKind, gathered, slot_cards
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.vms.import_and_clone import CloneVm
 
 FIRST = VolumeId(0)
 SECOND = VolumeId(1)
@@ -40,3 +42,13 @@ def _messages(cluster, request):
 def test_assumed_size_is_no_upper_bound_after_adding_a_disk(tmp_path):
     cluster, vm = _lab(tmp_path, is_disk_read=False)
     assert "can take more space and time." in _messages(cluster, MoveStorage(vm.id, FIRST))
+
+
+def test_assumed_size_of_a_disk_is_in_no_figure(tmp_path):
+    cluster, vm = _lab(tmp_path, is_disk_read=False)
+    cards = [card for card in slot_cards(cluster, vm, ()) if card.kind is CardKind.DISK]
+    assert [card.detail for card in cards] == ["200 GB", "Size unknown", "100 GB"]
+    assert [card.detail for card in gathered(cards, 1)] == [""]
+    cluster, vm = _lab(tmp_path, is_disk_read=False, second_free_gb=300)
+    clone = CloneVm(vm.id, "COPY", "11111111-2222-3333-4444-555555555555", volume=SECOND)
+    assert "may grow by more than will be free." in _messages(cluster, clone)

@@ -17,6 +17,7 @@ from hvgui.cluster.records.storage import Controller, Slot
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import bus_order, guest_disks
 from hvgui.cluster.rules.sources import has_unread_disks
+from hvgui.cluster.rules.unread_sizes import has_assumed_size
 from hvgui.cluster.rules.vm_hardware import are_dvd_slots_known
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import LEFT, box, dashed_box, text_width, write
@@ -69,7 +70,7 @@ def _controller_of(slot: Slot) -> str:
 
 def slot_cards(cluster: Cluster, vm: VirtualMachine, new_slots: Collection[Slot]) -> list[SlotCard]:
     """Return a card for each disk, each DVD drive and each empty SCSI controller, in the order of their slots."""
-    cards = [*_disk_cards(vm, new_slots), *_dvd_cards(cluster, vm)]
+    cards = [*_disk_cards(cluster, vm, new_slots), *_dvd_cards(cluster, vm)]
     used_controllers = {card.controller for card in cards}
     for controller_number in range(vm.scsi_controller_count):
         slot = (Controller.SCSI, controller_number, 0)
@@ -79,7 +80,7 @@ def slot_cards(cluster: Cluster, vm: VirtualMachine, new_slots: Collection[Slot]
     return sorted(cards, key=lambda card: bus_order(card.slot))
 
 
-def _disk_cards(vm: VirtualMachine, new_slots: Collection[Slot]) -> Iterator[SlotCard]:
+def _disk_cards(cluster: Cluster, vm: VirtualMachine, new_slots: Collection[Slot]) -> Iterator[SlotCard]:
     for seen in guest_disks(vm):
         disk = seen.disk
         kind = CardKind.DISK
@@ -89,9 +90,13 @@ def _disk_cards(vm: VirtualMachine, new_slots: Collection[Slot]) -> Iterator[Slo
             name = tr("New disk")
         elif any(partition.boot for partition in seen.contents.partitions):
             name = tr("System")
-        size = format_bytes(disk.size_bytes)
+        size_bytes = disk.size_bytes
+        size = format_bytes(size_bytes)
+        if kind is CardKind.DISK and has_assumed_size(cluster, vm, disk):
+            size_bytes = 0
+            size = tr("Size unknown")
         tooltip = f"{slot_text(disk.slot)}: {disk.name}, {size}."
-        yield SlotCard(disk.slot, kind, _title(disk.slot, name), size, tooltip, disk.size_bytes)
+        yield SlotCard(disk.slot, kind, _title(disk.slot, name), size, tooltip, size_bytes)
 
 
 def _dvd_cards(cluster: Cluster, vm: VirtualMachine) -> Iterator[SlotCard]:
@@ -141,7 +146,8 @@ def _as_one_card(cards: Sequence[SlotCard]) -> SlotCard:
     if len(cards) > len(lines):
         lines.append(tr("and {count} more", count=len(cards) - len(lines)))
     detail = ""
-    if size_bytes := sum(card.size_bytes for card in cards):
+    size_bytes = sum(card.size_bytes for card in cards)
+    if size_bytes and all(card.size_bytes for card in cards if card.kind is CardKind.DISK):
         detail = format_bytes(size_bytes)
     return SlotCard(first.slot, first.kind, title, detail, "\n".join(lines), size_bytes)
 
