@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import chain, islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question, Topic
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off, open_gaps_of
 from hvgui.cluster.rules.sources import has_unread_disks
-from hvgui.cluster.rules.unread_sizes import has_unread_file_size, max_files_bytes
+from hvgui.cluster.rules.unread_sizes import has_assumed_size, has_unread_file_size, max_files_bytes
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VolumeId
@@ -122,6 +123,24 @@ def real_space_problems(cluster: Cluster, volume: VolumeId | None) -> Iterator[P
     if volume is not None and not is_use_known(cluster, cluster.volumes[volume]):
         text = f"The free space of {cluster.volumes[volume].name} wasn't read, so it isn't known whether the files fit."
         yield warning("not-read", text, "Look that up first, or select another location.")
+
+
+def real_growth_problems(cluster: Cluster, disks: Iterable[VirtualDisk]) -> Iterator[Problem]:
+    """Yield a warning for each volume of these disks on which it isn't known how far files can grow."""
+    for volume_id in dict.fromkeys(disk.volume for disk in disks if disk.volume is not None):
+        volume = cluster.volumes[volume_id]
+        if not is_use_known(cluster, volume):
+            text = f"The free space of {volume.name} wasn't read, so it isn't known whether files can grow there."
+            yield warning("not-read", text, "Look that up first, or read the cluster again.")
+
+
+def real_checkpoint_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Yield a warning for each unread fact that decides whether the differencing disks of a VM have room."""
+    yield from real_growth_problems(cluster, vm.disks)
+    if any(has_assumed_size(cluster, vm, disk) for disk in vm.disks):
+        checkpoint = in_terms_of(cluster.profile, "snapshot")
+        text = f"The size of a disk of {vm.name} wasn't read, so it isn't known how large its {checkpoint} can grow."
+        yield warning("not-read", text, "Look that up first, or read the cluster again.")
 
 
 def real_file_size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

@@ -43,6 +43,7 @@ from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahe
 from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
+from hvgui.requests.checks.unread_facts import real_growth_problems
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.guesses import GuessedRefusal, UnreadValue
@@ -161,7 +162,8 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             option = volume_option(cluster, StoragePlace.of(disk), needed_bytes)
             if option.concern:
                 yield option.concern_as_warning("nearly-full", f"Extend {name} first.")
-            if ahead_bytes > free_bytes - needed_bytes:
+            yield from real_growth_problems(cluster, (disk,))
+            if option.is_known and ahead_bytes > free_bytes - needed_bytes:
                 text = overcommitted_text(name, ahead_bytes, free_bytes - needed_bytes)
                 yield warning("overcommitted", text, "If it becomes full, its virtual machines are paused.")
 

@@ -40,6 +40,7 @@ from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import place_of
+from hvgui.requests.checks.unread_facts import real_checkpoint_problems
 from hvgui.requests.core.powershell import (
     comment,
     get_checkpoints,
@@ -181,6 +182,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         if memory and vm.is_running:
             yield from _memory_problems(cluster, vm)
         yield from room_problems(cluster, vm, memory)
+        yield from real_checkpoint_problems(cluster, vm)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return with_findings(self, cluster, super().check(cluster))

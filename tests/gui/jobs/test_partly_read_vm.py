@@ -10,7 +10,9 @@ from hvgui.gui.features.storage.disks.slot_cards import CardKind, gathered, slot
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
+from hvgui.requests.vms.snapshots import TakeSnapshot
 
 FIRST = VolumeId(0)
 SECOND = VolumeId(1)
@@ -52,3 +54,15 @@ def test_assumed_size_of_a_disk_is_in_no_figure(tmp_path):
     cluster, vm = _lab(tmp_path, is_disk_read=False, second_free_gb=300)
     clone = CloneVm(vm.id, "COPY", "11111111-2222-3333-4444-555555555555", volume=SECOND)
     assert "may grow by more than will be free." in _messages(cluster, clone)
+
+
+def test_growth_on_an_unread_volume_is_not_known_to_fit(tmp_path):
+    cluster, vm = _lab(tmp_path, second_free_gb=None)
+    for request in (TakeSnapshot(vm.id), ExpandDisk(vm.id, vm.disks[-1].slot, 9000 * GB)):
+        assert [problem.code for problem in request.check(cluster)] == ["not-read"]
+        assert "Volume2 wasn't read" in _messages(cluster, request)
+
+
+def test_checkpoint_of_an_unread_disk_is_not_known_to_fit(tmp_path):
+    cluster, vm = _lab(tmp_path, is_disk_read=False)
+    assert "how large its checkpoint can grow" in _messages(cluster, TakeSnapshot(vm.id))
