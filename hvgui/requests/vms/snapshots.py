@@ -5,6 +5,7 @@ What a merge does, and what prevents it, is in `merging.py`.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 
@@ -33,7 +34,9 @@ from hvgui.cluster.rules.effects import (
 from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.unread_sizes import has_assumed_size
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
+from hvgui.cluster.rules.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_clock, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
@@ -182,6 +185,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         if memory and vm.is_running:
             yield from _memory_problems(cluster, vm)
         yield from room_problems(cluster, vm, memory)
+        yield from _other_place_warnings(cluster, vm)
         yield from real_checkpoint_problems(cluster, vm)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -283,6 +287,27 @@ def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator
                 f"{name} is almost full. Differencing disks grow with every write, and a full volume pauses its "
                 "virtual machines."
             )
+            yield warning("little-room", text, "Free some space.")
+
+
+def max_checkpoint_bytes(cluster: Cluster, vm: VirtualMachine) -> Counter[StoragePlace]:
+    """Return how large a new checkpoint can become in each place, without the disks whose size wasn't read."""
+    sizes = Counter({StoragePlace.of(disk): memory_to_keep(vm, cluster) for disk in vm.disks[:1]})
+    for disk in vm.disks:
+        if not has_assumed_size(cluster, vm, disk):
+            sizes[StoragePlace.of(disk)] += disk.size_bytes
+    return sizes
+
+
+def _other_place_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn if the checkpoint can outgrow a place other than that of the first disk, which its forecast describes."""
+    for place, max_bytes in list(max_checkpoint_bytes(cluster, vm).items())[1:]:
+        size = place_size(cluster, place)
+        if size is not None and max_bytes > size.room_bytes:
+            checkpoint = in_terms_of(cluster.profile, "snapshot")
+            grown, free = format_compared_bytes(max_bytes, size.room_bytes)
+            name = place.name_in(cluster)
+            text = f"The {checkpoint} of {vm.name} can grow to {grown} on {name}, which only has {free} free."
             yield warning("little-room", text, "Free some space.")
 
 

@@ -7,12 +7,15 @@ from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.gui.features.storage.disks.slot_cards import CardKind, gathered, slot_cards
+from hvgui.gui.features.vms.checkpoints.jobs import TakeCheckpointJob
+from hvgui.gui.model.bridge import Bridge
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from scripted_session import ScriptedSession
 
 FIRST = VolumeId(0)
 SECOND = VolumeId(1)
@@ -66,3 +69,13 @@ def test_growth_on_an_unread_volume_is_not_known_to_fit(tmp_path):
 def test_checkpoint_of_an_unread_disk_is_not_known_to_fit(tmp_path):
     cluster, vm = _lab(tmp_path, is_disk_read=False)
     assert "how large its checkpoint can grow" in _messages(cluster, TakeSnapshot(vm.id))
+
+
+def _job(kind, cluster, vm):
+    return kind(Bridge(ScriptedSession(cluster.record())), (vm.id,))
+
+
+def test_checkpoint_counts_the_disks_on_every_volume(tmp_path, qapp):
+    cluster, vm = _lab(tmp_path, second_free_gb=50)
+    assert "can then grow to 300 GB" in _job(TakeCheckpointJob, cluster, vm).promise("")
+    assert "can grow to 100 GB on Volume2" in _messages(cluster, TakeSnapshot(vm.id))

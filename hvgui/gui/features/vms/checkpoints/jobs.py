@@ -46,7 +46,14 @@ from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import SnapshotForecast
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.settings import takes_disks_alone
-from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot, memory_to_keep
+from hvgui.requests.vms.snapshots import (
+    ApplySnapshot,
+    DeleteSnapshot,
+    RevertVm,
+    TakeSnapshot,
+    max_checkpoint_bytes,
+    memory_to_keep,
+)
 
 _GROWTH_SECONDS = 300.0
 _MAX_VMS_FOR_GROWTH = 500
@@ -219,11 +226,9 @@ class TakeCheckpointJob(CheckpointJob):
     @property
     def _max_bytes(self) -> int:
         """How large the checkpoint of a single VM can become in its first place. 0: that isn't known."""
-        vm = self.vm
-        place = self._place
-        if len(self.vms) > 1 or place is None or has_assumed_disk(self.cluster, vm):
+        if len(self.vms) > 1 or self._place is None or has_assumed_disk(self.cluster, self.vm):
             return 0
-        return memory_to_keep(vm, self.cluster) + sum(disk.size_bytes for disk in vm.disks if place.holds(disk))
+        return max_checkpoint_bytes(self.cluster, self.vm)[self._place]
 
     @property
     def _is_short_of_space(self) -> bool:
@@ -248,6 +253,7 @@ class TakeCheckpointJob(CheckpointJob):
         template = "The snapshot of {vm} will be taken immediately, and can then grow to {size}."
         if time:
             template = "The snapshot of {vm} will be ready in {time}, and can then grow to {size}."
+        size = format_bytes(max_checkpoint_bytes(self.cluster, self.vm).total())
         return tr(template, vm=self.vm.name, size=size, time=time)
 
     def activity(self) -> str:
