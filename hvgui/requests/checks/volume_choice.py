@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 import msgspec
 
@@ -128,13 +128,18 @@ def volume_options(
     node: NodeId | None = None,
     beside: VirtualMachine | None = None,
     places: Iterable[StoragePlace] | None = None,
+    present_bytes: Mapping[StoragePlace, int] | None = None,
 ) -> list[VolumeOption]:
-    """Return all volumes, or the given places, best first. The files are for the VM `beside`."""
+    """Return all volumes, or the given places, best first. The files are for the VM `beside`.
+
+    `present_bytes`: the part of the files that is in each place already, and takes no more space afterward.
+    """
+    present_bytes = present_bytes or {}
     if places is None:
         places = map(StoragePlace, cluster.volumes)
     options = []
     for place in places:
-        option = volume_option(cluster, place, needed_bytes, node)
+        option = volume_option(cluster, place, needed_bytes - present_bytes.get(place, 0), node)
         if beside is not None and any(map(place.holds, beside.disks)):
             option = msgspec.structs.replace(option, home_of=beside.name)
         options.append(option)

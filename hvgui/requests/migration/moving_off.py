@@ -57,7 +57,12 @@ def _takes_files(cluster: Cluster, volume: Volume) -> bool:
 
 def stored_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
     """Return the size of all files of a VM, wherever they are."""
-    return sum(vm_space(cluster, vm, place).total_bytes for place in set(map(StoragePlace.of, vm.disks)))
+    return sum(stored_bytes_by_place(cluster, vm).values())
+
+
+def stored_bytes_by_place(cluster: Cluster, vm: VirtualMachine) -> dict[StoragePlace, int]:
+    """Return the size of a VM's files in each of its places."""
+    return {place: vm_space(cluster, vm, place).total_bytes for place in set(map(StoragePlace.of, vm.disks))}
 
 
 def sizes_on(cluster: Cluster, volume: VolumeId) -> dict[VmId, int]:

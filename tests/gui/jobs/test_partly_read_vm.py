@@ -5,12 +5,16 @@ from __future__ import annotations
 from barely_read import GB, barely_read, barely_read_record
 from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.gui.features.storage.disks.slot_cards import CardKind, gathered, slot_cards
+from hvgui.gui.features.storage.move_storage.job import moved_bytes
 from hvgui.gui.features.vms.checkpoints.jobs import TakeCheckpointJob
 from hvgui.gui.model.bridge import Bridge
 from hvgui.requests.checks.disk_plan import NewDisk
-from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.checks.volume_choice import volume_options
+from hvgui.requests.migration.moving_off import stored_bytes, stored_bytes_by_place
+from hvgui.requests.migration.storage_migration import MoveStorage, relocation
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
@@ -79,3 +83,16 @@ def test_checkpoint_counts_the_disks_on_every_volume(tmp_path, qapp):
     cluster, vm = _lab(tmp_path, second_free_gb=50)
     assert "can then grow to 300 GB" in _job(TakeCheckpointJob, cluster, vm).promise("")
     assert "can grow to 100 GB on Volume2" in _messages(cluster, TakeSnapshot(vm.id))
+
+
+def test_picture_of_a_move_has_what_the_job_copies(tmp_path):
+    cluster, vm = _lab(tmp_path)
+    move = MoveStorage(vm.id, FIRST)
+    moved = moved_bytes(cluster, [move])
+    assert moved.arriving.total() == relocation(cluster, vm, move).size_bytes
+    assert moved.replaced.total() == 100 * GB
+    present_bytes = stored_bytes_by_place(cluster, vm)
+    (option,) = volume_options(
+        cluster, stored_bytes(cluster, vm), places=[StoragePlace(FIRST)], present_bytes=present_bytes
+    )
+    assert option.needed_bytes == vm.disks[-1].file_bytes

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
@@ -19,7 +20,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.requests.checks.volume_choice import volume_option, volume_options
-from hvgui.requests.migration.moving_off import stored_bytes
+from hvgui.requests.migration.moving_off import stored_bytes_by_place
 from hvgui.requests.migration.storage_migration import MoveStorage
 
 _VMS_PER_STEP = 100
@@ -45,6 +46,7 @@ class MoveStorageForm(JobForm):
         for dropped_on in context.chosen(frozenset({Kind.VOLUME})):
             self._chooser.choose(StoragePlace(VolumeId(dropped_on.number)))
         self._stored_bytes: dict[VmId, int] = {}
+        self._bytes_by_place: Counter[StoragePlace] = Counter()
         records = [cluster.vms[vm] for vm in vms]
         self._offer_places(cluster, records)  # An empty list would be an input error.
         self._about = Explanation(_about(records), role="strong")
@@ -57,9 +59,12 @@ class MoveStorageForm(JobForm):
 
     def rate_choices(self) -> Iterator[None]:
         self._stored_bytes = {}
+        self._bytes_by_place = Counter()
         for number, vm in enumerate(self._vms, start=1):
             if vm in self.cluster.vms:
-                self._stored_bytes[vm] = stored_bytes(self.cluster, self.cluster.vms[vm])
+                sizes = stored_bytes_by_place(self.cluster, self.cluster.vms[vm])
+                self._stored_bytes[vm] = sum(sizes.values())
+                self._bytes_by_place.update(sizes)
             if number % _VMS_PER_STEP == 0:
                 yield
 
@@ -89,7 +94,8 @@ class MoveStorageForm(JobForm):
             places = [place for place in places if not all(_is_all_on(vm, place) for vm in vms)] or places
         needed_bytes = sum(self._stored_bytes.values())
         is_unread = any(has_unread_file_size(cluster, vm) for vm in vms)
-        self._chooser.offer(volume_options(cluster, needed_bytes, writer, places=places), may_need_more=is_unread)
+        options = volume_options(cluster, needed_bytes, writer, places=places, present_bytes=self._bytes_by_place)
+        self._chooser.offer(options, may_need_more=is_unread)
 
 
 def _about(vms: list[VirtualMachine]) -> str:

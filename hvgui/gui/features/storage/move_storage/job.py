@@ -36,21 +36,27 @@ class MovedBytes(NamedTuple):
     arriving: Counter[StoragePlace]
     growth: Counter[StoragePlace]
     memory: Counter[StoragePlace]
+    replaced: Counter[StoragePlace]
+    """The part of `arriving` that is there already. It's copied too, and takes its space twice until the end."""
 
 
 def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
-    """Add up the files that change their place."""
-    moved = MovedBytes(Counter(), Counter(), Counter(), Counter())
+    """Add up the files that are moved."""
+    moved = MovedBytes(Counter(), Counter(), Counter(), Counter(), Counter())
     for move in moves:
         vm = cluster.vms[move.vm]
         target = StoragePlace(move.volume, move.lun)
-        for source in dict.fromkeys(map(StoragePlace.of, vm.disks)):
+        sources = dict.fromkeys(map(StoragePlace.of, vm.disks))
+        for source in sources:
+            space = vm_space(cluster, vm, source)
             if source != target:
-                space = vm_space(cluster, vm, source)
                 moved.leaving[source] += space.total_bytes
                 moved.arriving[target] += space.total_bytes
                 moved.growth[target] += space.growth_bytes
                 moved.memory[target] += space.memory_bytes
+            elif len(sources) > 1:
+                moved.arriving[target] += space.total_bytes - space.memory_bytes
+                moved.replaced[target] += space.total_bytes - space.memory_bytes
     return moved
 
 
@@ -110,6 +116,8 @@ class MoveStorageJob(RequestJob):
         )
 
     def notes(self) -> Iterator[str]:
+        if replaced_bytes := self.moved.replaced.total():
+            yield tr("The {size} that are already there are copied too.", size=format_bytes(replaced_bytes))
         for place in self.targets[:1]:
             yield slowed_vms_text(self.cluster, place, self.forecast.line, {move.vm for move in self.moves})
 
@@ -122,7 +130,7 @@ class MoveStorageJob(RequestJob):
         for target, size_bytes in self.moved.arriving.items():
             if not target.exists_in(self.cluster):
                 continue
-            option = volume_option(self.cluster, target, size_bytes)
+            option = volume_option(self.cluster, target, size_bytes - self.moved.replaced[target])
             if option.rating is Rating.UNKNOWN:
                 yield Remark(option.rating, tr("The free space of {volume} wasn't read.", volume=option.name))
             # The forecast itself names a volume that becomes nearly full.

@@ -81,18 +81,19 @@ class MovePicture(QWidget):
         vms = [move.vm for move in job.moves if StoragePlace(move.volume, move.lun) == target]
         label = counted(len(vms), "{vm}", "{count} VMs", vm=vm_name(job.cluster, vms[0]))
         size_bytes = job.moved.arriving[target]
-        max_bytes = size_bytes + job.moved.growth[target]
+        lasting_bytes = size_bytes - job.moved.replaced[target]
+        max_bytes = lasting_bytes + job.moved.growth[target]
         change = SpaceChange(size_bytes, max_bytes, label, is_minimum=self._has_unread_files(vms))
         focus = vms if len(vms) == 1 else []  # It may have files there already.
         if job.phase is not JobPhase.RUNNING:
-            return _PlaceRow(target, size_bytes, change, focus)
+            return _PlaceRow(target, lasting_bytes, change, focus)
         # A volume reserves the space for a file from the start.
         done_share = sum(part.done_share for part in job.parts) / len(job.parts)
         # The bar already has the growth of the VMs that have arrived.
         growth_bytes = moved_bytes(job.cluster, [move for move in job.moves if move.vm in job.cluster.vms]).growth[
             target
         ]
-        change = replace(change, max_bytes=size_bytes + growth_bytes, done_share=done_share)
+        change = replace(change, max_bytes=lasting_bytes + growth_bytes, done_share=done_share)
         if target.volume is not None:
             change = replace(change, is_booked=True, late_bytes=job.memory_bytes_bound_for(target))
         return _PlaceRow(target, 0, change, focus)
