@@ -128,7 +128,9 @@ def storage_views(job: Job[Any], place: StoragePlace | None) -> list[GraphView]:
     if metric := free_space_metric(cluster, place):
         title = tr("Space on {place}", place=place.name_in(cluster))
         views.append(metric_view(job, title, Quantity.BYTES, metric, "Free"))
-    if metric := latency_metric(place):
+    # VMs in other places count too, because they can share the storage system.
+    has_other_vms = not set(job.vms).issuperset(cluster.vms)
+    if has_other_vms and (metric := latency_metric(place)):
         curves = partial(_latency_curves, job, metric)
         note = _latency_note(job, place)
         views.append(GraphView("latency", tr("Other VMs' latency"), Quantity.LATENCY, curves, (metric,), note=note))

@@ -8,8 +8,9 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.gui.features.storage.disks.slot_cards import CardKind, gathered, slot_cards
-from hvgui.gui.features.storage.move_storage.job import moved_bytes
+from hvgui.gui.features.storage.move_storage.job import MoveStorageJob, moved_bytes
 from hvgui.gui.features.vms.checkpoints.jobs import TakeCheckpointJob
+from hvgui.gui.jobs.views import storage_views
 from hvgui.gui.model.bridge import Bridge
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.volume_choice import volume_options
@@ -96,3 +97,10 @@ def test_picture_of_a_move_has_what_the_job_copies(tmp_path):
         cluster, stored_bytes(cluster, vm), places=[StoragePlace(FIRST)], present_bytes=present_bytes
     )
     assert option.needed_bytes == vm.disks[-1].file_bytes
+
+
+def test_latency_of_other_vms_is_only_offered_if_there_are_any(tmp_path, qapp):
+    job = _job(MoveStorageJob, *_lab(tmp_path))
+    assert "latency" not in [view.name for view in storage_views(job, StoragePlace(FIRST))]
+    of_no_vm = MoveStorageJob(job.bridge)
+    assert "latency" in [view.name for view in storage_views(of_no_vm, StoragePlace(FIRST))]
