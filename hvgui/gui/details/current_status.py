@@ -20,6 +20,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_access, volume_state
+from hvgui.cluster.rules.unread_sizes import has_assumed_disk
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.details.maintenance_status import failback_result, maintenance_in_progress, maintenance_result, shut_down
@@ -358,7 +359,7 @@ def _work_done(cluster: Cluster, task: Task) -> str:
     seconds = in_seconds((task.ended_ns or 0) - task.asked_ns)
     has_time_in_message = task.kind is TaskKind.STORAGE_MIGRATION or not is_simulated()
     took = tr("It took {span}.", span=format_seconds(seconds)) if seconds > 0 and not has_time_in_message else ""
-    if task.kind not in (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK):
+    if task.kind not in (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK) or has_assumed_disk(cluster, vm):
         return took
     size = format_bytes(sum(disk.size_bytes for disk in vm.disks))
     singular = "{vm} now has {count} disk of {size}."

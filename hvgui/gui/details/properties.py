@@ -43,7 +43,7 @@ from hvgui.gui.model.labels.protection import protection_rows, tpm_rows
 from hvgui.gui.model.labels.releases import gpu_text, release_rows
 from hvgui.gui.model.labels.sources import source_rows, sourced
 from hvgui.gui.model.labels.states import pattern_name
-from hvgui.gui.model.labels.storage import mpio_rows, path_text
+from hvgui.gui.model.labels.storage import disk_size_text, mpio_rows, path_text
 from hvgui.gui.model.labels.vms import identity_rows, is_last_known, node_name, vm_status
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.terms import is_simulated
@@ -128,7 +128,11 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
         (tr("Integration"), integration_rows(vm)),
         (
             tr("Storage"),
-            (*map(_disk, vm.disks), *_disk_sizes(cluster, vm), (tr("Stored on"), storage_of(cluster_view, vm))),
+            (
+                *(_disk(cluster, vm, disk) for disk in vm.disks),
+                *_disk_sizes(cluster, vm),
+                (tr("Stored on"), storage_of(cluster_view, vm)),
+            ),
         ),
         (tr(network_heading), _network(cluster, vm)),
         (tr("Version and ID"), (*release_rows(cluster, vm), (tr("Unique ID"), vm.guid))),
@@ -379,9 +383,9 @@ def _storage_or_network(cluster: Cluster, ref: Ref) -> tuple[Section, ...]:
             return ()
 
 
-def _disk(disk: VirtualDisk) -> tuple[str, str]:
+def _disk(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> tuple[str, str]:
     place = f"{label(disk.controller)} {disk.controller_number}:{disk.controller_location}"
-    return f"{place}, {format_bytes(disk.size_bytes)}", disk.path
+    return f"{place}, {disk_size_text(cluster, vm, disk)}", disk.path
 
 
 def _disk_sizes(cluster: Cluster, vm: VirtualMachine) -> Rows:

@@ -12,6 +12,7 @@ from hvgui.gui.features.storage.move_storage.job import MoveStorageJob, moved_by
 from hvgui.gui.features.vms.checkpoints.jobs import TakeCheckpointJob
 from hvgui.gui.jobs.views import storage_views
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.labels.storage import disk_size_text
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.volume_choice import volume_options
 from hvgui.requests.migration.moving_off import stored_bytes, stored_bytes_by_place
@@ -104,3 +105,8 @@ def test_latency_of_other_vms_is_only_offered_if_there_are_any(tmp_path, qapp):
     assert "latency" not in [view.name for view in storage_views(job, StoragePlace(FIRST))]
     of_no_vm = MoveStorageJob(job.bridge)
     assert "latency" in [view.name for view in storage_views(of_no_vm, StoragePlace(FIRST))]
+
+
+def test_only_the_assumed_size_is_worded_as_unknown(tmp_path):
+    cluster, vm = _lab(tmp_path, is_disk_read=False)
+    assert [disk_size_text(cluster, vm, disk) for disk in vm.disks] == ["200 GB", "size unknown", "100 GB"]

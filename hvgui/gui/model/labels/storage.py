@@ -9,6 +9,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Health
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.last_known import is_cluster_silent, is_pool_state_old, is_volume_state_unread
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.storage_access import (
@@ -21,10 +22,11 @@ from hvgui.cluster.rules.storage_access import (
     path_is_up,
     volume_state,
 )
+from hvgui.cluster.rules.unread_sizes import has_assumed_size
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import was_access_read
 from hvgui.cluster.values.ids import NodeId, VolumeId
-from hvgui.cluster.values.units import format_link_speed
+from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.gui.model.labels.following import unless_unread
 from hvgui.gui.model.labels.pool_states import health_text, node_drives_text
 from hvgui.gui.model.labels.vms import node_name
@@ -181,6 +183,11 @@ def disk_text(cluster: Cluster, owner: NodeId, disk: VirtualDisk) -> tuple[str, 
     if access is Access.DIRECT and is_assumed and not is_unread:
         return tr("Not read"), "muted"
     return unless_unread(access_text(access), is_unread=is_unread)
+
+
+def disk_size_text(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> str:
+    """Return the virtual size of a disk, unless it's only assumed."""
+    return tr("size unknown") if has_assumed_size(cluster, vm, disk) else format_bytes(disk.size_bytes)
 
 
 def use_text(lun: Lun) -> str:

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, Partition
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import GuestDisk, disk_at
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.states import first_names
+from hvgui.gui.model.labels.storage import disk_size_text
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
@@ -31,13 +33,14 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestQuest
     delete = Choice(True, tr("&Delete the file with all its data"), reason=why_not_delete)
     deletes = options("delete file", "", False, (keep, delete))
     names = first_names([ref_name(cluster, ref) for ref in refs])
+    vm = cluster.vms[refs[0].disk[0]]
     return RequestQuestion(
         context,
-        tr("Remove {disks} from {vm}?", disks=names, vm=cluster.vms[refs[0].disk[0]].name),
+        tr("Remove {disks} from {vm}?", disks=names, vm=vm.name),
         lambda: tuple(RemoveDisk(*ref.disk, delete_file=deletes.value) for ref in refs),
         name="remove disk",
         verb=tr("Remove"),
-        note="\n".join(_inside(cluster, disk) for disk in seen[:_MAX_SHOWN]),
+        note="\n".join(_inside(cluster, vm, disk) for disk in seen[:_MAX_SHOWN]),
         field=deletes,
         vms=tuple(dict.fromkeys(ref.disk[0] for ref in refs)),
     )
@@ -49,12 +52,11 @@ def _name_of(partition: Partition) -> str:
     return partition.mount_path or partition.label
 
 
-def _inside(cluster: Cluster, seen: GuestDisk) -> str:
+def _inside(cluster: Cluster, vm: VirtualMachine, seen: GuestDisk) -> str:
     """Describe what the guest has stored on the disk."""
     if is_imported(cluster):
-        return tr(
-            "{disk}: {size}. Its contents weren't read.", disk=seen.disk.name, size=format_bytes(seen.disk.size_bytes)
-        )
+        size = disk_size_text(cluster, vm, seen.disk)
+        return tr("{disk}: {size}. Its contents weren't read.", disk=seen.disk.name, size=size)
     parts = seen.contents.partitions
     volumes = ", ".join(filter(None, map(_name_of, parts))) or tr("no volumes")
     used = format_bytes(sum(part.used_bytes for part in parts))

@@ -7,10 +7,10 @@ from hvgui.cluster.records.storage import DiskKind, Slot
 from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.disk_traffic import disk_names, drive_letters
 from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.model.labels.storage import disk_size_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice, quantity
@@ -78,7 +78,7 @@ class ExpandDiskForm(JobForm):
         if self._selected is None:
             return ""
         disk = self._selected.disk
-        return f"{disk.name}\n{format_bytes(disk.size_bytes)}, {label(disk.kind)}, {slot_text(disk.slot)}"
+        return f"{disk.name}\n{disk_size_text(self.cluster, self.vm, disk)}, {label(disk.kind)}, {slot_text(disk.slot)}"
 
     def propose_another(self) -> None:
         """Enter the next round size of the selected disk."""
