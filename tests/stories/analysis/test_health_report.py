@@ -16,6 +16,7 @@ from hvgui.gui.widgets.form_dialog import FormDialog
 from user_actions import press, run_command
 
 
+@pytest.mark.thorough
 def test_report_is_saved_where_the_user_says_and_opens(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

@@ -84,6 +84,7 @@ def story_of(qtbot, furnished):
     return lambda record: Story(qtbot, furnished(record))
 
 
+@pytest.mark.thorough
 def test_plan_is_shown_run_and_skipped_to_its_end(story_of, tmp_path):
     story = story_of(uneven())
     plan = story.job.draft.plan

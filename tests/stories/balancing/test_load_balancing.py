@@ -84,6 +84,7 @@ def _recommendation(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_PO
     return visible_widget(app, BalanceDialog)
 
 
+@pytest.mark.thorough
 def test_overloaded_node_raises_a_tip_that_is_a_plan_of_one_move(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(LoadWatch(WatchMode.MANUAL)))
     cluster = cluster_of(app)

@@ -64,6 +64,7 @@ def _saving(app: Application) -> list[NodeId]:
     return [node.id for node in cluster_of(app).nodes.values() if node.saves_power]
 
 
+@pytest.mark.thorough
 def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(quiet_record())
     select_object(app, Ref(Kind.CLUSTER))

@@ -23,6 +23,7 @@ from small_cluster import small_record, small_vm
 from user_actions import cluster_of, main_button, press, run_command, select_object, visible_page, visible_widget
 
 
+@pytest.mark.thorough
 def test_room_growth_options_and_a_replacement_that_is_undone(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:

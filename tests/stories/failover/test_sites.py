@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from pytestqt.qtbot import QtBot
 
 from failure_dialog import simulate_failure
@@ -20,6 +21,7 @@ from site_labs import SOUTH, stored, two_sites
 from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
 
 
+@pytest.mark.thorough
 def test_a_site_fails_and_is_restored_from_the_tree(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

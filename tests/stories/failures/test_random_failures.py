@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 from pytestqt.qtbot import QtBot
@@ -23,6 +24,7 @@ from user_actions import main_button, press, reveal
 Furnish = Callable[[ClusterRecord], Application]
 
 
+@pytest.mark.thorough
 def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(vms=tuple(small_vm(number, owner=number) for number in range(3)), nodes=3))
     assert app.bridge is not None

@@ -2,6 +2,7 @@
 
 from datetime import datetime
 
+import pytest
 from PySide6.QtCore import Qt
 
 from drawn_text import drawn_text
@@ -17,6 +18,7 @@ from stepped_source import SteppedSource
 from user_actions import run_command
 
 
+@pytest.mark.thorough
 def test_moments_keep_their_time_over_the_end_of_daylight_saving_and_a_wrong_clock(qtbot, follow):
     start_ms = round(1000 * datetime.fromisoformat("2026-10-24T03:12:00+02:00").timestamp())
     simulated = SimulatedCluster(cluster_record(), start_ms=start_ms, utc_offset_minutes=120)

@@ -20,6 +20,7 @@ from stepped_source import SteppedSource
 from user_actions import press, run_command, select_object, visible_widget
 
 
+@pytest.mark.thorough
 def test_a_crashed_node_is_last_known_and_the_user_chooses_its_fate(qtbot, follow):
     followed = follow(SteppedSource(FailingCluster()))
     followed.read(120, every=20)
@@ -67,6 +68,7 @@ def _first_found(followed, words: str) -> str:
     return title
 
 
+@pytest.mark.thorough
 def test_a_lost_vm_is_found_by_its_address_and_no_old_state_passes_for_the_present(follow):
     followed = follow(SteppedSource(FailingCluster()))
     view, vm = followed.panes.cluster_view, followed.cluster.vms[min(followed.cluster.vms_on(2))]

@@ -1,11 +1,14 @@
 """A window that continues a recording shows what that has of earlier days."""
 
+import pytest
+
 from followed_night import VICTIM, FollowedNight
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
 from hvgui.requests.nodes.failures import CrashNode
 from stepped_source import SteppedSource
 
 
+@pytest.mark.thorough
 def test_graphs_and_the_account_reach_as_far_back_as_the_recording(follow, qtbot, tmp_path):
     night = FollowedNight(tmp_path / "0.hvrec", has_logs=False)
     night.simulated.apply(CrashNode(VICTIM))

@@ -87,6 +87,7 @@ def story(qtbot: QtBot, styled_application: QApplication) -> Iterator[Story]:
     app.deleteLater()
 
 
+@pytest.mark.thorough
 def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, story: Story) -> None:
     app, findings = story.app, story.list
     critical = story.checked().count(HealthSeverity.CRITICAL)

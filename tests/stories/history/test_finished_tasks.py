@@ -105,6 +105,7 @@ def same_graph(one: MigrationSeries | None, other: MigrationSeries | None) -> bo
     )
 
 
+@pytest.mark.thorough
 def test_finished_migrations_keep_their_rows_and_graphs(context: Story, tmp_path: Path) -> None:
     context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
     first, first_end_ns = context.rows(), context.bridge.time_ns

@@ -64,6 +64,7 @@ def after_a_crash(qtbot, furnished):
     return app
 
 
+@pytest.mark.thorough
 def test_a_trainer_fails_a_node_and_tries_a_shorter_wait(qtbot, monkeypatch, furnished, other_windows):
     app = after_a_crash(qtbot, furnished)
     panel = open_panel(qtbot, app)

@@ -46,6 +46,7 @@ def ids_in(events: WindowsEventList) -> set[int]:
     return {event.number for event in events.model.rows}
 
 
+@pytest.mark.thorough
 def test_all_events_lists_what_windows_logged(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     panes = app.window.panes
     panes.show_tab(EVENTS, "events")

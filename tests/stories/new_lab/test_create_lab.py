@@ -87,6 +87,7 @@ def user(qtbot: QtBot, styled_application: QApplication) -> Iterator[Planner]:
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
 
 
+@pytest.mark.thorough
 def test_defaults_create_the_busy_cluster_of_the_preview(newcomer: Newcomer) -> None:
     newcomer.clicks("welcome create")
     user = Planner(newcomer.qtbot, newcomer.sees(CreateLabDialog))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from PySide6.QtWidgets import QApplication, QListWidget, QPushButton
 from pytestqt.qtbot import QtBot
 
@@ -12,6 +13,7 @@ from hvgui.gui.shell.application import Application
 from user_actions import cluster_of, main_button, press, run_command, visible_page
 
 
+@pytest.mark.thorough
 def test_sample_opens_with_its_findings_and_its_files_can_be_saved(
     qtbot: QtBot, styled_application: QApplication, tmp_path: Path
 ) -> None:

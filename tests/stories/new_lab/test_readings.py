@@ -24,6 +24,7 @@ from user_actions import cluster_of, label_text, press, run_command, visible_pag
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 
 
+@pytest.mark.thorough
 def test_december_is_kept_as_a_reading_undone_and_added_again(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:

@@ -84,6 +84,7 @@ def _pause(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing)
 
 
+@pytest.mark.thorough
 def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _open_lab(furnished)
     bridge, panes = app.bridge, app.window.panes

@@ -76,6 +76,7 @@ def _is_withheld(window: MaintenanceDialog) -> bool:
     return all(not one.isEnabled() and one.toolTip() for one in buttons) and not window.sheet.findings.isEnabled()
 
 
+@pytest.mark.thorough
 def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path
 ) -> None:

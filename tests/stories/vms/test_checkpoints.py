@@ -88,6 +88,7 @@ def _choose(tab: SnapshotsTab, name: str) -> None:
     tab.tree.setCurrentItem(found[0])
 
 
+@pytest.mark.thorough
 def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     bridge = _bridge(app)

@@ -62,6 +62,7 @@ def _go(qtbot: QtBot, page: ExportDialog) -> None:
     qtbot.waitUntil(lambda: page.job.phase.is_over)
 
 
+@pytest.mark.thorough
 def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0), busy_guest(1), _off(2)))
     page = _open(qtbot, app, 0, 1, 2)

@@ -37,6 +37,7 @@ from user_actions import (
 SAMPLE = "todays-business"
 
 
+@pytest.mark.thorough
 def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
     select_object(app, vm_ref(VmId(0)))
     run_command(app, "vm.add-disk")

@@ -20,6 +20,7 @@ FIRST = ("welcome todays-business", "Medium business")
 TOUR = ("welcome article-lab", "Two-node test lab")
 
 
+@pytest.mark.thorough
 def test_first_sample_opens_warm_and_keeps_its_graphs_in_a_failure(newcomer: Newcomer) -> None:
     user = newcomer
     user.opens(*FIRST)

@@ -219,7 +219,7 @@ def lab(request: pytest.FixtureRequest, qtbot: QtBot, tmp_path: Path) -> Iterato
     made.close()
 
 
-@pytest.mark.quick_cases("article-lab")
+@pytest.mark.thorough
 @pytest.mark.parametrize("lab", ["article-lab", "todays-business"], indirect=True)
 def test_graphs_are_true_after_migration_failover_undo_and_reopening(lab: GraphedLab) -> None:
     lab.check()

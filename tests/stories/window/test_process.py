@@ -23,7 +23,7 @@ ENDS_WHILE_IT_PAINTS = """
 """
 
 
-@pytest.mark.quick_cases("None-*")
+@pytest.mark.thorough
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows knows no such signals")
 @pytest.mark.parametrize(
     ("wish", "once_open"),

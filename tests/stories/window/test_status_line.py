@@ -118,6 +118,7 @@ def story(qtbot: QtBot, furnished: Furnish) -> Story:
     return Story(qtbot, furnished)
 
 
+@pytest.mark.thorough
 def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.ask(CrashNode(NodeId(0)))
     story.says("NODE1 failed at 00:00:00. Its 6 VMs are down. 60 clients are cut off.")
