@@ -130,6 +130,8 @@ def is_memory_unread(cluster: Cluster, node: NodeId) -> bool:
 
 def has_unread_vms(cluster: Cluster, node: NodeId) -> bool:
     """Return whether a node's own list of VMs wasn't read, so that it may have more VMs and load than the lab has."""
+    if not cluster.gaps.gaps:  # Each frame asks for each node.
+        return False
     gaps = (gap for gap in cluster.gaps.gaps if gap.topic in (Topic.NODE, Topic.VMS) and node in gap.nodes)
     return any(gap.cause not in (GapCause.NOT_ASKED, GapCause.UNANSWERED) for gap in gaps)
 

@@ -78,6 +78,8 @@ class PictureMaker:
         self.offers: Mapping[Ref, DropOffer] = {}
         self.key: Key = ()
         """What the shades of the last picture mean."""
+        self._cut_off_nodes: list[NodeId] = []
+        """Those on which VMs lack a network."""
         self._tiles_by_node: dict[NodeId, _Tiles] = {}
         self._volumes: dict[VolumeId, tuple[Volume, VolumeCard]] = {}
         self._shades: tuple[object, Shades] | None = None
@@ -103,6 +105,7 @@ class PictureMaker:
         cluster = self._view.cluster
         if self.marked_volume not in cluster.volumes:
             self.marked_volume = None
+        self._cut_off_nodes = NetworkOutages(cluster).nodes
         shades = self._current_shades()
         outlines = self._outlines()
         self._sources = {cluster.vms[vm].owner for vm in self.landings if vm in cluster.vms}
@@ -198,7 +201,7 @@ class PictureMaker:
         cluster = self._view.cluster
         revision = self._view.vm_revisions.get(node.id)
         is_isolated = node.isolated_since_ns is not None
-        lacks_network = node.is_up and node.id in NetworkOutages(cluster).nodes
+        lacks_network = node.is_up and node.id in self._cut_off_nodes
         made_from = (
             node.name,
             node.place,
