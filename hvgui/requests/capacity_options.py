@@ -105,6 +105,8 @@ class CapacityOption(msgspec.Struct, frozen=True):
     """Whether `night_seconds` rests on a stand-in."""
     are_cores_assumed: bool = False
     """Whether `licenses` does."""
+    is_night_pending: bool = False
+    """Whether its patch night is still to be simulated."""
 
     @property
     def nearest(self) -> Runway:

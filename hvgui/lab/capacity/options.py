@@ -59,6 +59,9 @@ _USUAL_EXTENSION = 1.25
 _NODE_RESOURCE_KINDS = ("memory", "cpu", "virtual processors")
 _MAX_NODES = 64
 _MAX_NODES_WITH_POOL = 16
+_SHARE_OF_ROWS = 0.05
+"""Of the time for all options. The rest goes into their patch nights."""
+_NO_NIGHT = "A patch night wasn't simulated. Plan maintenance does that."
 
 
 def apply_stages(world: World, stages: Iterable[Sequence[Request]], pause: Callable[[], None] = lambda: None) -> str:
@@ -103,6 +106,24 @@ def capacity_options(
 
     `on_progress` gets the share that is done, and may raise an exception to cancel. Raises CapacityError.
     """
+    rows = option_rows(world, question, wishes, lambda share: on_progress(share * _SHARE_OF_ROWS))
+    done: list[CapacityOption] = []
+
+    def pause() -> None:
+        on_progress(_SHARE_OF_ROWS + (1 - _SHARE_OF_ROWS) * len(done) / len(rows))
+
+    for row in rows:
+        done.append(with_patch_night(world, row, pause))  # noqa: PERF401  the progress counts them
+    return tuple(done)
+
+
+def option_rows(
+    world: World,
+    question: CapacityQuestion,
+    wishes: Sequence[OptionWish],
+    on_progress: Callable[[float], None],
+) -> tuple[CapacityOption, ...]:
+    """Like `capacity_options`, but leave the patch nights, which take nearly all the time, to `with_patch_night`."""
     all_wishes = list(dict.fromkeys((*usual_wishes(world.cluster), *wishes)))
     for wish in wishes:
         check_wish(world.cluster, wish)
@@ -112,6 +133,39 @@ def capacity_options(
     for wish in all_wishes:
         rows.append(trials.option(wish))  # noqa: PERF401  the progress counts them
     return (rows[0], *(_with_full_volume(row, rows[0], question.months) for row in rows[1:]))
+
+
+def with_patch_night(world: World, row: CapacityOption, pause: Callable[[], None]) -> CapacityOption:
+    """Return a row with the duration of a simulated patch night, or with a note on why there is none.
+
+    `world` is the one that `option_rows` was given. It isn't changed.
+    """
+    if not row.is_night_pending:
+        return row
+    row = replace(row, is_night_pending=False)
+    changed = _without_random_failures(world)
+    refused = apply_stages(changed, row.stages, pause)
+    tried = None if refused else patch_night(changed, lambda _: pause())
+    if tried is None:
+        return replace(row, notes=(*row.notes, _NO_NIGHT))
+    if tried.night.stopped:
+        return replace(row, notes=(*row.notes, f"A patch night stops. {tried.night.stopped}"))
+    return replace(row, night_seconds=tried.night.seconds, is_night_assumed=are_times_assumed(world.cluster))
+
+
+def _awaiting_night(row: CapacityOption, changed: World | None) -> CapacityOption:
+    """Return a row that says whether a patch night can be simulated. `changed`: the lab with the option, if any."""
+    if changed is None:
+        return row
+    if len(changed.cluster.vms) > MAX_VMS_OF_NIGHT:
+        return replace(row, notes=(*row.notes, _NO_NIGHT))
+    return replace(row, is_night_pending=True)
+
+
+def _without_random_failures(world: World) -> World:
+    copy = world.fork()
+    run.apply(copy, StopChaos(), Silent())
+    return copy
 
 
 def _with_full_volume(row: CapacityOption, as_it_is: CapacityOption, months: int) -> CapacityOption:
@@ -148,16 +202,15 @@ class _Trials:
     """Tries options on copies of one state of the lab, for one question."""
 
     def __init__(self, world: World, question: CapacityQuestion, pause: Callable[[], None]) -> None:
-        self._world = world.fork()
+        self._world = _without_random_failures(world)
         self._pause = pause
-        run.apply(self._world, StopChaos(), Silent())
         self._cluster = self._world.cluster
         self._question = completed(self._cluster, world.now_ns, question)
         self._today = today_in(self._cluster, world.now_ns, self._question)
         self._finder = ResourceFinder(self._cluster, self._question, self._today)
         self._unknown = Runway(self._today, is_known=False)
         row = CapacityOption("as-it-is", "As it is", None, self._unknown)
-        self.as_it_is = self._with_patch_night(self._with_figures(row, self._cluster), self._world)
+        self.as_it_is = _awaiting_night(self._with_figures(row, self._cluster), self._world)
 
     def option(self, wish: OptionWish) -> CapacityOption:  # noqa: PLR0911  one for each kind
         """Return the row of a wish."""
@@ -197,19 +250,6 @@ class _Trials:
         row = replace(row, full_before=full)
         return replace(row, resources=tuple(resources), runway=runway, rating=rating, limited_by=limited_by)
 
-    def _with_patch_night(self, row: CapacityOption, world: World | None) -> CapacityOption:
-        """Return a row with the duration of a simulated patch night, or with a note on why there is none."""
-        if world is None:
-            return row
-        is_small = len(world.cluster.vms) <= MAX_VMS_OF_NIGHT
-        tried = patch_night(world, lambda _: self._pause()) if is_small else None
-        if tried is not None and not tried.night.stopped:
-            return replace(row, night_seconds=tried.night.seconds, is_night_assumed=are_times_assumed(self._cluster))
-        note = "A patch night wasn't simulated. Plan maintenance does that."
-        if tried is not None:
-            note = f"A patch night stops. {tried.night.stopped}"
-        return replace(row, notes=(*row.notes, note))
-
     def _try_change(self, row: CapacityOption, change: CapacityChange) -> tuple[CapacityOption, World | None]:
         row = replace(row, title=change.title, stages=change.stages, notes=change.notes)
         world = self._world.fork()
@@ -239,13 +279,13 @@ class _Trials:
             if tried.refused:
                 return tried if best is None else self._too_small(*best)
             if self._lasts(tried.resources, kinds):
-                return self._with_patch_night(tried, world)
+                return _awaiting_night(tried, world)
             best = tried, world
         return row if best is None else self._too_small(*best)
 
     def _too_small(self, row: CapacityOption, world: World | None) -> CapacityOption:
         note = f"That isn't enough for {months_text(self._question.months)}."
-        return self._with_patch_night(replace(row, notes=(note, *row.notes)), world)
+        return _awaiting_night(replace(row, notes=(note, *row.notes)), world)
 
     def _lasts(self, resources: Iterable[CapacityResource], kinds: Collection[str]) -> bool:
         """Return whether resources last as long as asked. Without a known growth, they only have to be enough today."""
@@ -390,7 +430,7 @@ class _Trials:
         if row.refused:
             return row
         planned = tuple(self._with_planned_use(row.resources, (day - self._today).days))
-        return self._with_patch_night(self._with_resources(row, planned), world)
+        return _awaiting_night(self._with_resources(row, planned), world)
 
     def _with_planned_use(self, after: Sequence[CapacityResource], days: int) -> Iterator[CapacityResource]:
         """Return today's resources, with what new VMs add on a later day."""
