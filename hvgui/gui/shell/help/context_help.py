@@ -114,7 +114,7 @@ TOPIC_OF_COMMAND = {
     "node.storage-maintenance-on": _POOL,
     "drive": _POOL,
     "node": _NODES,
-    "vm": f"{_VMS}#Use and delete a virtual machine",
+    "vm": f"{_VMS}#Create and delete",
     **dict.fromkeys(("link", "network", "switch"), _NETWORKS),
     **dict.fromkeys(("volume", "lun", "san", "file"), _STORAGE),
 }
