@@ -72,6 +72,12 @@ class CalmStatus(QObject):
             return _first_steps()
         return self._of_other(ref)
 
+    def of_failures(self) -> Status | None:
+        """Return the status that names the failed objects of the cluster, or None if there are none."""
+        self.stop()
+        status = _of_events(self._view)
+        return status if status.tone is Rating.BAD else None
+
     def stop(self) -> None:
         """Stop calculating, because the line has something else to say."""
         self.forecast.stop()

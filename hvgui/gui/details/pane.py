@@ -44,6 +44,7 @@ from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.details.object_tabs import ObjectTabs
+    from hvgui.gui.details.status_line import StatusLine
     from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.history.all_events import AllEventsPage
     from hvgui.gui.features.history.incidents.page import WhatHappenedPage
@@ -56,6 +57,8 @@ if TYPE_CHECKING:
     from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 
 _WITH_OWN_EVENTS = (Kind.VM, Kind.NODE, Kind.VOLUME)
+_LINE_EDGE = 16
+_LINE_GAP = 8
 
 
 class DetailsPane(QWidget):
@@ -90,6 +93,7 @@ class DetailsPane(QWidget):
         # Tabs are created in their final parent, because Qt would style everything in them again after a move.
         tab_parent = self._tab_parent = self.tabs.findChild(QStackedWidget) or self
         self._above_page = PageGround(tab_parent)
+        self._status_line: StatusLine | None = None
         self._models: dict[str, RecordTable] = {}
         self.tables: dict[str, TableView] = {}
         self.overview = OverviewTab(cluster_view, tab_parent)
@@ -207,13 +211,23 @@ class DetailsPane(QWidget):
         else:
             self._context.window.show_tab(verdict.ref, verdict.tab)
 
-    def put_below_tabs(self, line: QWidget) -> None:
-        """Show a widget between the titles of the tabs and whichever tab is open."""
+    def put_below_tabs(self, line: StatusLine) -> None:
+        """Show the status line between the titles of the tabs and whichever tab is open."""
+        self._status_line = line
         holder = self._above_page
-        holder.setLayout(vbox(line, margins=(16, 8, 16, 8)))
+        holder.setLayout(vbox(line, margins=(_LINE_EDGE, _LINE_GAP, _LINE_EDGE, _LINE_GAP)))
+        line.need_changed.connect(self._show_status_line)
         stack = self._tab_parent.layout()
         if stack is not None:
             stack.setMenuBar(holder)  # Unlike a widget of the stack, it's always shown.
+
+    def _show_status_line(self) -> None:
+        line = self._status_line
+        layout = self._above_page.layout()
+        if line is None or layout is None or line.isHidden() != line.is_needed:
+            return
+        line.setVisible(line.is_needed)
+        layout.setContentsMargins(_LINE_EDGE, _LINE_GAP, _LINE_EDGE, _LINE_GAP if line.is_needed else 0)
 
     def show_incident(self, key: str) -> None:
         """Open What happened at an incident."""
@@ -539,6 +553,8 @@ class DetailsPane(QWidget):
         current = self.tabs.currentWidget()
         with_panels = (self.overview, self.health, self.capacity, self.pool, self.volume, self.happened)
         self._above_page.set_painted(is_painted=current in with_panels or isinstance(current, TableView))
+        if self._status_line is not None:
+            self._status_line.stand_above_answer(current in (self.health, self.capacity))
         self._cluster_view.health.watch(self._health_depth())
         current_table = current.table if isinstance(current, DisksTab) else current
         for table_id, view in self.tables.items():

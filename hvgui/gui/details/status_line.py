@@ -32,6 +32,7 @@ from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, discard, hbox, l
 from hvgui.gui.widgets.icon_widgets import ToneIcon, tool_button
 from hvgui.lab.messages.frames import Frame
 
+_TROUBLE = (Rating.WARNING, Rating.BAD)
 _VERTICAL_PADDING = 16
 _GAP = 8
 _LINK_GAP = 18
@@ -49,6 +50,8 @@ class StatusLine(QFrame):
 
     action_chosen = Signal(object)
     """Emitted with a StatusAction when its button is clicked."""
+    need_changed = Signal()
+    """Emitted when `is_needed` may have changed."""
 
     def __init__(self, cluster_view: ClusterView, page: QWidget) -> None:
         super().__init__(page)
@@ -64,6 +67,7 @@ class StatusLine(QFrame):
         """The simulated second for which the countdown was last shown."""
         self._trouble = ""
         self._is_stopped = False
+        self._is_above_answer = False
         self._actions: tuple[StatusAction, ...] = ()
         self.buttons: tuple[QPushButton, ...] = ()
         self.details: StatusDetails | None = None
@@ -109,6 +113,18 @@ class StatusLine(QFrame):
     def sentence(self) -> str:
         """What the line itself says."""
         return self._sentence.whole_text()
+
+    @property
+    def is_needed(self) -> bool:
+        """Whether it has anything to add to the page."""
+        return not self._is_above_answer or (self.status is not None and self.status.tone in _TROUBLE)
+
+    def stand_above_answer(self, is_above_answer: bool) -> None:
+        """Say whether the page has an answer of its own. Then the line is only needed for a failure."""
+        if is_above_answer != self._is_above_answer:
+            self._is_above_answer = is_above_answer
+            self._refresh()
+            self.need_changed.emit()
 
     @property
     def can_skip(self) -> bool:
@@ -192,7 +208,9 @@ class StatusLine(QFrame):
         if not exists(view.cluster, self._ref):
             return  # The page is about to show another object.
         status = status_of(view, self._ref, self._ended)
-        if status is not None:
+        if self._is_above_answer and (status is None or status.tone not in _TROUBLE):
+            status = self.calm.of_failures() or status
+        elif status is not None:
             self.calm.stop()
         elif (calm := self.calm.of(self._ref)) is not None:
             status = with_offered_actions(view, calm)
@@ -203,6 +221,7 @@ class StatusLine(QFrame):
 
     def _show(self, status: Status | None) -> None:
         self.status = status
+        self.need_changed.emit()
         self._show_actions(() if status is None else status.actions)
         self._content.setVisible(status is not None)
         self.verdicts.setVisible(status is None)
@@ -213,7 +232,7 @@ class StatusLine(QFrame):
             if self.details is not None:
                 self.details.hide()
             return
-        is_colored = not status.is_calm or status.tone in (Rating.WARNING, Rating.BAD)
+        is_colored = not status.is_calm or status.tone in _TROUBLE
         set_tone(self, status.tone if is_colored else None)
         self._icon.show_tone(status.tone, status.icon)
         self._sentence.show_message(status.summary or status.words)

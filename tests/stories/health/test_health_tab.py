@@ -45,7 +45,7 @@ class Story:
         self.qtbot.waitUntil(lambda: bool(is_done()))
 
     def checked(self) -> HealthReport:
-        self.until(lambda: self.list.status.whole_text() not in ("", "Checking...") and not self.monitor.is_checking)
+        self.until(lambda: self.list.status.isHidden() and not self.monitor.is_checking)
         assert self.monitor.report is not None and not self.monitor.error
         return self.monitor.report
 
@@ -170,9 +170,10 @@ def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, sto
         story.fix(fixed[-1].key)
     story.until(lambda: story.monitor.report.is_complete and not story.monitor.is_checking)
     assert [finding.title for finding in story.monitor.report.findings if finding.severity.rating.is_trouble] == []
-    story.until(lambda: findings.verdict.sentence.text().startswith("In the lab, HVCL01 has only"))
+    story.until(lambda: findings.banner.outcome.text().startswith("In the lab, HVCL01 has only"))
     line, badge = findings.only_in_lab, badge_of(story.monitor.report)
-    assert "(4 critical) are gone only in the lab" in line.sentence.text() and not findings.verdict.checked.isVisible()
+    assert "(4 critical) are gone only in the lab" in line.sentence.text() and not findings.checked.isVisible()
+    assert findings.banner.property("tone") == "bad"
     assert story.badge() == (4, Rating.BAD) and badge.is_only_in_lab
     press(qtbot, line, "show only in lab")
     assert {finding.title for finding in fixed} <= {label.text() for label in line.listed.findChildren(QLabel)}

@@ -160,7 +160,7 @@ def test_tests_and_disks_in_use_are_selected_by_keyboard_alone(qtbot: QtBot, fur
     assert report.counts[Verdict.SUCCESS] > sum(
         result.verdict is Verdict.SUCCESS for result in skipping.results if result.category is Category.STORAGE
     )
-    assert "Only some of the tests" in panel.conclusion.text()
+    assert "Only some of the tests" in panel.banner.outcome.text()
 
 
 def test_cancel_marks_remaining_tests_as_canceled(

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from msgspec.structs import replace
-from PySide6.QtCore import QPoint, Qt, Signal
+from PySide6.QtCore import QPoint, Signal
 from PySide6.QtGui import QAccessible
 from PySide6.QtWidgets import QPushButton, QWidget
 
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.cards.panels import TOP, Panel, PanelRow, ShareBar
+from hvgui.gui.cards.panels import Panel, PanelRow, ShareBar
+from hvgui.gui.features.health.answer import health_brief
 from hvgui.gui.features.health.finding_row import HealthRow, RowState
 from hvgui.gui.features.health.fixes import LabFixes, MadeFix
 from hvgui.gui.features.health.only_in_lab import OnlyInLabRow
@@ -36,6 +38,7 @@ from hvgui.gui.widgets.controls import (
     with_name,
 )
 from hvgui.gui.widgets.icon_widgets import ToneIcon
+from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
@@ -161,7 +164,7 @@ class FixFirstPanel(Panel):
         with_name(sheet, "health findings", tr("Findings, worst first"))
         self.only_in_lab = OnlyInLabRow(sheet)
         self.only_in_lab.runbook_wanted.connect(lambda: self.asked.emit("runbook", None))
-        self.verdict = VerdictRow(sheet)
+        self.checked = CheckedRow(sheet)
         self.groups = (
             FindingGroup("serious", ("", ""), sheet, is_open=True),
             FindingGroup("smaller", ("{count} smaller finding", "{count} smaller findings"), sheet),
@@ -169,30 +172,26 @@ class FixFirstPanel(Panel):
         )
         for group in self.groups:
             group.toggled.connect(self.refresh)
-        sheet.setLayout(vbox(self.only_in_lab, self.verdict, *self.groups, spring(), margins=0, spacing=0))
+        sheet.setLayout(vbox(self.only_in_lab, self.checked, *self.groups, spring(), margins=0, spacing=0))
         self._scroll.set_content(sheet)
-        self.setLayout(vbox(self._make_head(), (self._scroll, 1), self._make_foot(), margins=1, spacing=0))
+        self.banner = MessageBanner(self, "health verdict")
+        self.controls = self._make_controls()
+        self.setLayout(vbox((self._scroll, 1), self._make_foot(), margins=(1, 3, 1, 1), spacing=0))
         self._progress_timer = timer("show health progress", self, self._show_progress, _PROGRESS_MS)
         self._scroll_timer = timer("scroll to finding", self, self._scroll_to_selected, _LAYOUT_DELAY_MS)
 
-    def _make_head(self) -> QWidget:
-        head = QWidget(self)
-        self.heading = Label(tr("Fix first"), head, role="heading")
-        self.status = with_name(ElidedLabel(head), "health status")
-        self.status.setProperty("role", "small")
-        self.status.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
-        self.progress = ShareBar(head)
+    def _make_controls(self) -> QWidget:
+        row = QWidget(self)
+        self.status = Label(tr("Checking..."), row, role="small", name="health status")
+        self.progress = ShareBar(row)
         self.progress.setFixedWidth(_PROGRESS_WIDTH)
-        self.report = push_button(tr("Report..."), "health report", lambda: self.asked.emit("report", None), head)
-        self.runbook = push_button("", "health runbook", lambda: self.asked.emit("runbook", None), head)
-        for button in (self.report, self.runbook):
-            button.setProperty("role", "side")
+        self.report = push_button(tr("Report..."), "health report", lambda: self.asked.emit("report", None), row)
+        self.runbook = push_button("", "health runbook", lambda: self.asked.emit("runbook", None), row)
         keep_space(self.report, self.runbook)
         if not is_simulated():
             self.runbook.hide()
-        parts = (self.heading, (self.status, 1), self.progress, self.report, self.runbook)
-        head.setLayout(hbox(*parts, margins=(11, 5, 8, 5), spacing=10))
-        return head
+        row.setLayout(hbox(spring(), self.status, self.progress, self.report, self.runbook, margins=0, spacing=8))
+        return row
 
     def _make_foot(self) -> QWidget:
         self._foot = foot = PanelRow(self)
@@ -210,9 +209,8 @@ class FixFirstPanel(Panel):
 
     @property
     def tab_stops(self) -> list[QWidget]:
-        """Its parts in the order of the Tab key."""
-        stops: list[QWidget] = [self.report, self.runbook, self.only_in_lab.fold, self.only_in_lab.runbook]
-        stops.append(self.verdict.again)
+        """The parts of the list in the order of the Tab key."""
+        stops: list[QWidget] = [self.only_in_lab.fold, self.only_in_lab.runbook]
         for group in self.groups:
             rows = (self.rows[finding.key] for finding in group.shown if finding.key == self.selected)
             stops += (group.fold, *(stop for row in rows for stop in row.tab_stops), group.more)
@@ -269,8 +267,8 @@ class FixFirstPanel(Panel):
             row.setParent(None)
             row.deleteLater()
         self.only_in_lab.show_report(report, has_runbook=self._fixes.runbook_steps > 0)
-        self.verdict.show_report(report, self._monitor.error, has_serious=bool(self.groups[0].findings))
-        self._show_head(report)
+        self._show_answer(report)
+        self._show_controls()
         self._show_fixed(made_fixes, {finding.key for finding in findings})
 
     def _add_row(self, finding: HealthFinding) -> HealthRow:
@@ -303,12 +301,20 @@ class FixFirstPanel(Panel):
         """Return whether it's too early to tell if a fix has worked."""
         return fix.first is None or self._monitor.is_checking or self._fixes.is_running(fix)
 
-    def _show_head(self, report: HealthReport | None) -> None:
-        count = 0 if report is None else len(report.open_findings)
+    def _show_answer(self, report: HealthReport | None) -> None:
+        if self._monitor.error:
+            brief = Brief(self._monitor.error, Rating.WARNING)
+            self.banner.offer_remedy(tr("Check again"), self._monitor.check_again)
+        else:
+            brief = health_brief(report, is_outdated=self._monitor.is_outdated)
+            self.banner.withdraw_remedy()
+        self.banner.show_brief(brief)
+        has_passed = report is not None and brief.rating is Rating.GOOD and not report.only_in_lab
+        self.checked.show_phrases(report.checked if report is not None and has_passed else ())
+
+    def _show_controls(self) -> None:
         steps = self._fixes.runbook_steps
-        self.heading.setText(tr("Fix first") if count else tr("Findings"))
-        status = "" if report is None else report.counts_text
-        self.status.show_message(tr("Checking...") if self._monitor.is_checking else status)
+        self.status.setVisible(self._monitor.is_checking)
         self.runbook.setText(tr("Runbook ({count})...", count=f"{steps:,}") if steps else tr("Runbook..."))
         self.runbook.setToolTip(tr("Saves the fixes and your other actions as a script for the real cluster."))
         self.report.setToolTip(tr("Saves the findings as one page to print or pass on."))
@@ -376,35 +382,16 @@ def _group_of(finding: HealthFinding) -> int:
     return int(finding.severity is HealthSeverity.INFO)
 
 
-class VerdictRow(PanelRow):
-    """Says that nothing serious was found, with what was checked, or why the check has no result."""
+class CheckedRow(QWidget):
+    """Lists what was checked, so that a good answer has its reasons."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self._icon = ToneIcon(self)
-        self.sentence = WrappedLabel("", self, role="strong", name="health verdict")
-        self.checked = WrappedLabel("", self, tone=Ink.MUTED, name="health checked")
-        self.again = push_button(tr("Check again"), "check again", parent=self)
-        keep_space(self.again)
-        texts = vbox(self.sentence, self.checked, spacing=6)
-        self.setLayout(hbox((self._icon, 0, TOP), (texts, 1), (self.again, 0, TOP), margins=(11, 12, 9, 12), spacing=8))
+        self.phrases = WrappedLabel("", self, tone=Ink.MUTED, name="health checked")
+        heading = Label(tr("What was checked"), self, role="heading")
+        self.setLayout(vbox(heading, self.phrases, margins=(11, 8, 9, 12), spacing=6))
 
-    def show_report(self, report: HealthReport | None, error: str, *, has_serious: bool) -> None:
-        """Show the verdict, unless the list has serious findings to show."""
-        self.setVisible(bool(error) or not has_serious)
-        self.again.setVisible(bool(error))
-        rating = Rating.IN_PROGRESS
-        sentence = tr("The cluster is being checked.")
-        checked: Sequence[str] = ()
-        if error:
-            rating = Rating.WARNING
-            sentence = error
-        elif report is not None:
-            rating = report.rating_in_lab
-            sentence = report.verdict_in_lab
-            if rating is Rating.GOOD and not report.only_in_lab:
-                checked = report.checked
-        self._icon.show_tone(rating, "hourglass" if rating is Rating.IN_PROGRESS else "")
-        self.sentence.setText(sentence)
-        self.checked.setText("\n".join(f"✓  {capitalized(phrase)}" for phrase in checked))
-        self.checked.setVisible(bool(checked))
+    def show_phrases(self, phrases: Sequence[str]) -> None:
+        """Show a line for each check, or nothing at all."""
+        self.setVisible(bool(phrases))
+        self.phrases.setText("\n".join(f"✓  {capitalized(phrase)}" for phrase in phrases))

@@ -24,7 +24,8 @@ from hvgui.gui.features.health.cards import CardRow
 from hvgui.gui.features.health.dialogs import accept_risk, basis_dialog
 from hvgui.gui.features.health.finding_list import FixFirstPanel
 from hvgui.gui.features.health.fixes import LabFixes
-from hvgui.gui.features.health.parts import HealthPart, PartSwitch
+from hvgui.gui.features.health.frame import PartFrame
+from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.features.health.side_panels import BasisLine, BasisPanel, LatestOutagePanel, SincePanel
 from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.cluster_view import ClusterView
@@ -77,10 +78,12 @@ class HealthPage(QWidget):
         self._cluster_view = cluster_view
         self.fixes = LabFixes(self._bridge, self)
         self.part = HealthPart.FINDINGS
-        self.switch = PartSwitch(self)
-        self.cards = CardRow(self)
-        self.list = FixFirstPanel(self._monitor, self.fixes, self)
-        self._side = ScrollArea(self, scrolls_sideways=False)
+        self.frame = PartFrame(self)
+        self.switch = self.frame.switch
+        findings = QWidget(self.frame)
+        self.cards = CardRow(findings)
+        self.list = FixFirstPanel(self._monitor, self.fixes, findings)
+        self._side = ScrollArea(findings, scrolls_sideways=False)
         side = QWidget(self._side)
         self.since = SincePanel(side)
         self.basis = BasisPanel(side)
@@ -91,8 +94,11 @@ class HealthPage(QWidget):
         """Built when it's first shown, like the next two."""
         self.votes: VotesPanel | None = None
         self.validation: ValidationPanel | None = None
-        self._below = hbox((self.list, 1), self._side, spacing=_GAP)
-        self.setLayout(vbox(self.switch, self.cards, (self._below, 1), margins=(_EDGE, 2, _EDGE, _GAP), spacing=_GAP))
+        below = hbox((self.list, 1), self._side, spacing=_GAP)
+        findings.setLayout(vbox(self.cards, (below, 1), margins=0, spacing=_GAP))
+        self.frame.add(HealthPart.FINDINGS, self.list.banner, self.list.controls, findings)
+        self.frame.show_part(HealthPart.FINDINGS)
+        self.setLayout(vbox(self.frame, margins=(_EDGE, 2, _EDGE, _GAP)))
         self._inputs: tuple[BasisLine, ...] | None = None
         self._are_marks_old = True
         self._finding_marks = Slices("find sources", self)
@@ -103,7 +109,6 @@ class HealthPage(QWidget):
         self.cards.chosen.connect(self._follow_card)
         for part in (self.list, self.outage, self.since, self.basis):
             part.asked.connect(self._on_action)
-        self.list.verdict.again.clicked.connect(self._monitor.check_again)
         self._monitor.changed.connect(self._follow_monitor)
         cluster_view.happened_changed.connect(self._show_outage)
         self.fixes.changed.connect(self._refresh_soon)
@@ -163,18 +168,14 @@ class HealthPage(QWidget):
 
     def show_part(self, part: HealthPart) -> None:
         """Show one part in place of the others."""
-        if part is HealthPart.VOTES:
+        if part is HealthPart.WHAT_IF:
+            self.build_what_if()
+        elif part is HealthPart.VOTES:
             self._build_votes()
         elif part is HealthPart.VALIDATION:
             self._build_validation()
         self.part = part
-        self.switch.buttons[part].setChecked(True)
-        for other, panel in self._panels().items():
-            if panel is not None and other is not part:
-                panel.hide()
-        self._side.setVisible(part is HealthPart.FINDINGS)
-        self.cards.setVisible(part is HealthPart.FINDINGS)
-        self.shown_panel.show()
+        self.frame.show_part(part)
         self._order_tab_stops()
 
     def validate(self) -> None:
@@ -200,9 +201,9 @@ class HealthPage(QWidget):
         from hvgui.gui.features.health.votes_panel import VotesPanel  # noqa: PLC0415  not before it is wanted
 
         if self.votes is None:
-            self.votes = VotesPanel(self._cluster_view, self)
+            self.votes = VotesPanel(self._cluster_view, self.frame)
             self.votes.settings_wanted.connect(self._open_quorum_settings)
-            self._below.addWidget(self.votes, 1)
+            self.frame.add(HealthPart.VOTES, self.votes.banner, self.votes.controls, self.votes)
             self.votes_built.emit(self.votes.diagram)
 
     def _open_quorum_settings(self) -> None:
@@ -212,8 +213,8 @@ class HealthPage(QWidget):
         from hvgui.gui.features.health.validation_panel import ValidationPanel  # noqa: PLC0415  the same
 
         if self.validation is None:
-            self.validation = ValidationPanel(self._bridge, self)
-            self._below.addWidget(self.validation, 1)
+            self.validation = panel = ValidationPanel(self._bridge, self.frame)
+            self.frame.add(HealthPart.VALIDATION, panel.banner, panel.controls, panel)
         return self.validation
 
     def build_what_if(self) -> WhatIfPanel:
@@ -221,10 +222,9 @@ class HealthPage(QWidget):
         from hvgui.gui.features.health.what_if.panel import WhatIfPanel  # noqa: PLC0415
 
         if self.what_if is None:
-            self.what_if = WhatIfPanel(self._context, self._cluster_view, self)
-            self.what_if.hide()
+            self.what_if = WhatIfPanel(self._context, self._cluster_view, self.frame)
             self.what_if.close_wanted.connect(self._back_to_findings)
-            self._below.addWidget(self.what_if, 1)
+            self.frame.add(HealthPart.WHAT_IF, self.what_if.answer.banner, self.what_if.controls, self.what_if)
         return self.what_if
 
     def open_what_if(self, node: NodeId | None = None, *, of_places: bool = False) -> None:
@@ -253,7 +253,8 @@ class HealthPage(QWidget):
         self._refresh_soon()
 
     def _order_tab_stops(self) -> None:
-        stops: list[QWidget] = [*self.switch.buttons.values(), *self.cards.cards, *self.list.tab_stops]
+        stops: list[QWidget] = [*self.switch.buttons.values(), self.list.report, self.list.runbook]
+        stops += [*self.cards.cards, *self.list.tab_stops]
         stops += [*self.outage.links, *self.since.links, *self.basis.links]
         for panel in (self.what_if, self.votes, self.validation):
             if panel is not None:

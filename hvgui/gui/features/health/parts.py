@@ -6,14 +6,14 @@ import enum
 
 from PySide6.QtCore import Signal
 from PySide6.QtGui import QIcon
-from PySide6.QtWidgets import QButtonGroup, QPushButton, QWidget
+from PySide6.QtWidgets import QButtonGroup, QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, push_button, spring
+from hvgui.gui.widgets.controls import hbox, push_button
 
 
 class HealthPart(enum.Enum):
@@ -38,13 +38,13 @@ class PartSwitch(QWidget):
         for number, part in enumerate(HealthPart):
             button = push_button(tr(part.value), f"part {part.name.lower()}", parent=self)
             button.setCheckable(True)
-            button.setProperty("role", "side")
             keep_space(button)
             self._group.addButton(button, number)
             self.buttons[part] = button
         self.buttons[HealthPart.FINDINGS].setChecked(True)
         self._group.idClicked.connect(self._on_click)
-        self.setLayout(hbox(*self.buttons.values(), spring(), margins=0, spacing=4))
+        self.setLayout(hbox(*self.buttons.values(), margins=0, spacing=4))
+        self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
 
     def show_tone(self, part: HealthPart, tone: Tone, sentence: str) -> None:
         """Mark a part whose answer is a warning or worse, and give its button the answer as a tooltip."""

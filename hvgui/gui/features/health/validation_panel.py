@@ -19,8 +19,8 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationResult, Verdict
 from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
@@ -45,10 +45,12 @@ from hvgui.gui.widgets.controls import (
     progress_bar,
     push_button,
     selectable,
+    spring,
     vbox,
 )
 from hvgui.gui.widgets.file_dialogs import ask_new_file
 from hvgui.gui.widgets.forms.lists import tree_listing
+from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
 from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, write_report
@@ -77,8 +79,8 @@ class ValidationPanel(Panel):
         self.work = ValidationWork(self)
         self.selection = ValidationSelection(self)
         self.results = ValidationResults(self)
-        self.conclusion = WrappedLabel(parent=self, name="conclusion", role="section")
-        self.counts = WrappedLabel(parent=self, name="verdict counts", tone=Ink.MUTED)
+        self.banner = MessageBanner(self, "conclusion")
+        self.conclusion = self.banner.words
         self.message = WrappedLabel(parent=self, name="validation message")
         self.bar = progress_bar(self)
         self.bar.setFixedHeight(8)
@@ -93,11 +95,11 @@ class ValidationPanel(Panel):
         self.full_text.setAlignment(Qt.AlignmentFlag.AlignTop)
         self.tab_stops = (self.stop, self.again, self.selection.tree, self.results.tree, self.view, self.save)
         keep_space(*self.tab_stops)
-        summary = vbox(self.conclusion, self.counts, spacing=2)
-        top = hbox((summary, 3), (self.bar, 1), self.stop, self.again, spacing=12)
+        self.controls = QWidget(self)
+        self.controls.setLayout(hbox(spring(), self.bar, self.stop, self.again, margins=0, spacing=8))
         lists = hbox(self.selection.tree, (self.results.tree, 1), spacing=12)
         bottom = hbox((self.full_text, 1), self.view, self.save, spacing=8)
-        self.setLayout(vbox(top, (lists, 1), self.message, bottom, margins=12, spacing=8))
+        self.setLayout(vbox((lists, 1), self.message, bottom, margins=12, spacing=8))
         self.message.hide()
         self._connect()
 
@@ -129,7 +131,8 @@ class ValidationPanel(Panel):
         self._show_answer(tr("Validating..."), None, tr("Preparing the tests"))
 
     def _on_test_begun(self, test: ValidationTest) -> None:
-        self.counts.setText(tr("{category}: {test}", category=label(test.category), test=test.title))
+        below = tr("{category}: {test}", category=label(test.category), test=test.title)
+        self.banner.show_brief(Brief(tr("Validating..."), outcome=below))
 
     def _on_test_result(self, result: ValidationResult) -> None:
         self.bar.setValue(self.bar.value() + 1)
@@ -156,9 +159,7 @@ class ValidationPanel(Panel):
         self._show_answer(sentence, Rating.BAD, "")
 
     def _show_answer(self, sentence: str, tone: Rating | None, below: str) -> None:
-        self.conclusion.setText(sentence)
-        set_tone(self.conclusion, tone)
-        self.counts.setText(below)
+        self.banner.show_brief(Brief(sentence, tone or Rating.UNKNOWN, outcome=below))
         if self.stop.hasFocus() or self.again.hasFocus():
             self.results.tree.setFocus()
         self.bar.setVisible(self.work.is_busy)
@@ -214,7 +215,7 @@ class ValidationPanel(Panel):
 
     def _show_if_outdated(self) -> None:
         if self.finished_run is not None and self._is_outdated:
-            self._show_answer(tr("The lab has changed since these tests."), Rating.UNKNOWN, self.counts.text())
+            self._show_answer(tr("The lab has changed since these tests."), Rating.UNKNOWN, "")
 
     def showEvent(self, event: QShowEvent) -> None:
         """Run the tests if they have no current results."""

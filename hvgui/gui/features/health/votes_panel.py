@@ -19,6 +19,7 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.card_style import box
@@ -31,11 +32,12 @@ from hvgui.gui.model.votes import Ballot, Survival, VoteCount, count_votes, surv
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.painting import draw_line, line_pen
-from hvgui.gui.style.theme import colors, set_tone
+from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, hbox, link_button, selectable, spring, vbox, with_name
 from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.forms.section import Section
+from hvgui.gui.widgets.message_banner import MessageBanner
 
 _MARGIN = 12.0
 _GAP = 10.0
@@ -62,7 +64,7 @@ class VotesPanel(ScrollArea):
         with_name(self, "quorum", tr("Votes"))
         self._cluster_view = cluster_view
         content = Panel(self)
-        self.sentence = selectable(WrappedLabel(parent=content, role="title", name="quorum sentence"))
+        self.banner = MessageBanner(self, "quorum sentence")
         self.model = _remark(content, "quorum model")
         self.diagram = VoteDiagram(content)
         self.heartbeat = _remark(content, "heartbeat sentence")
@@ -70,10 +72,12 @@ class VotesPanel(ScrollArea):
         self.table = SurvivalTable(content)
         self.models = Section(tr("Failures that each quorum model can sustain"), "quorum models", (self.table,))
         keep_space(self.settings, self.models.button)
-        parts = (self.sentence, self.model, self.diagram, self.heartbeat, hbox(self.settings, spring()), self.models)
+        self.controls = QWidget(self)
+        self.controls.setLayout(hbox(spring(), self.settings, margins=0))
+        parts = (self.model, self.diagram, self.heartbeat, self.models)
         content.setLayout(vbox(*parts, spring(1), margins=(14, 12, 14, 12), spacing=6))
         self.setWidget(content)
-        self.tab_stops = (self.diagram, self.settings, self.models.button, self.table)
+        self.tab_stops = (self.settings, self.diagram, self.models.button, self.table)
         cluster_view.refreshed.connect(self._on_refresh)
 
     def _on_refresh(self, refresh: Refresh) -> None:
@@ -89,8 +93,7 @@ class VotesPanel(ScrollArea):
         """Update everything."""
         cluster = self._cluster_view.cluster
         count = count_votes(cluster, self._cluster_view.quorum_status)
-        self.sentence.setText(count.sentence)
-        set_tone(self.sentence, count.tone)
+        self.banner.show_brief(Brief(count.sentence, count.tone))
         self.model.setText("\n".join(filter(None, (count.explanation, _model_text(cluster, count)))))
         self.diagram.show_count(count)
         self.table.show_rows(survivals(cluster), count.status.model)

@@ -42,7 +42,6 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import (
     ElidedLabel,
-    Label,
     ScrollArea,
     enable_unless,
     hbox,
@@ -135,9 +134,10 @@ class WhatIfPanel(ScrollArea):
         self.answer.details.row.insertWidget(0, self.again)
         buttons = self._buttons = (self.cancel, self.try_it, self.export.button)
         keep_space(*buttons, self.again, self.picture.switch)
-        choice = (Label(tr("What if"), body, role="heading"), self.kind, self.case_box, self.percent)
-        top = hbox(*choice, (self.status, 1), self.bar, *buttons, spacing=8)
-        body.setLayout(vbox(top, (self.answer, 1), margins=0, spacing=8))
+        choice = (self.kind, self.case_box, self.percent)
+        self.controls = QWidget(self)
+        self.controls.setLayout(hbox(*choice, (self.status, 1), self.bar, *buttons, margins=0, spacing=8))
+        body.setLayout(vbox((self.answer, 1), margins=0))
 
     @property
     def tab_stops(self) -> list[QWidget]:
