@@ -100,6 +100,7 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
     # The overview's verdict leads to the finding.
     story.details.open_tab("overview")
     verdicts = story.app.window.panes.page.status_line.verdicts
+    story.until(lambda: any(verdict.finding == _ISO for verdict in verdicts.verdicts))
     verdicts.followed.emit(next(verdict for verdict in verdicts.verdicts if verdict.finding == _ISO))
     assert (story.details.tabs.currentWidget(), findings.selected) == (story.details.health, _ISO)
     # So does the VM's own page.

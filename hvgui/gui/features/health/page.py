@@ -8,7 +8,7 @@ from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt, Signal
-from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
+from PySide6.QtGui import QHideEvent, QKeyEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -356,6 +356,13 @@ class HealthPage(QWidget):
         window.show_findings(tr("The inventory"), notes, self._context.parent)
 
     # Qt functions
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Let Esc go back from What if to the findings, also from the row of controls."""
+        if event.key() == Qt.Key.Key_Escape and self.part is HealthPart.WHAT_IF:
+            self._back_to_findings()
+        else:
+            super().keyPressEvent(event)
 
     def showEvent(self, event: QShowEvent) -> None:
         """Show what has changed while the tab was hidden."""
