@@ -89,6 +89,7 @@ class DetailsPane(QWidget):
         self._error_cover: ErrorCover | None = None
         """Takes the place of the current tab while an error has stopped it."""
         self.tabs = with_name(QTabWidget(self), "details tabs", tr("Details"))
+        self.tabs.setTabBarAutoHide(True)
         self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         # Tabs are created in their final parent, because Qt would style everything in them again after a move.
         tab_parent = self._tab_parent = self.tabs.findChild(QStackedWidget) or self
@@ -334,6 +335,8 @@ class DetailsPane(QWidget):
             yield self._volume_tab(), tr("Summary")
         if page.summary:
             yield self._summary, tr("Summary")
+        if page.opens_on_map:
+            yield self._map_tab(), tr("Map")
         for kind, _ in page.tables:
             yield self._table(kind), tr(kind.rows)
         yield from self._topic_tabs_of(page)
@@ -353,7 +356,7 @@ class DetailsPane(QWidget):
             yield self._graphs_tab(GraphTopic.MEMORY), tr("Memory")
         if page.snapshots:
             yield self._snapshots_tab(), tr("Snapshots")
-        if page.map:
+        if page.map and not page.opens_on_map:
             yield self._map_tab(), tr("Map")
         if page.events:
             yield self.happened, tr("What happened")

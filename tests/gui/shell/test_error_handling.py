@@ -108,20 +108,21 @@ def test_f6_cycles_through_the_panes(qtbot: QtBot, window: MainWindow) -> None:
     window.activateWindow()
     panes.inventory.tree.setFocus()
 
-    def stops(command: str) -> list[str]:
+    def stops(command: str, count: int = 6) -> list[str]:
         seen = []
-        for _ in range(7):
+        for _ in range(count):
             window.registry.actions[command].trigger()
             focus = window.focusWidget()
             assert focus is not None
             seen.append(focus.objectName())
         return seen
 
-    header, tabs = "header file.import-vm", "qt_tabwidget_tabbar"
-    assert stops("view.next-pane") == [header, tabs, "table vms", "tasks", "timeline", "filter", "tree"]
-    assert stops("view.previous-pane") == ["filter", "timeline", "tasks", "table vms", tabs, header, "tree"]
+    header = "header file.import-vm"
+    assert stops("view.next-pane") == [header, "table vms", "tasks", "timeline", "filter", "tree"]
+    assert stops("view.previous-pane") == ["filter", "timeline", "tasks", "table vms", header, "tree"]
     qtbot.keyClick(panes.inventory.tree, Qt.Key.Key_Home)
     assert panes.details.ref == Ref(Kind.CLUSTER)
+    assert "qt_tabwidget_tabbar" in stops("view.next-pane", 2)
 
 
 def test_the_collector_sleeps_until_objects_are_created(qtbot: QtBot) -> None:

@@ -9,12 +9,14 @@ from PySide6.QtWidgets import QApplication, QLabel, QMenu, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
 from cut_text import cut_texts
+from every_dialog import every_object
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.gui.details.graphs_tab import GraphsTab
+from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.status_details import StepMeter
 from hvgui.gui.details.tiles import TileWidget
 from hvgui.gui.graphs.metric_panels import SummaryGraphs
@@ -349,3 +351,20 @@ def test_summary_keeps_its_graphs_in_a_low_window(
     assert processor.graph.top == 1.0, "8 % doesn't fill the graph"
     qtbot.waitUntil(lambda: page.details.summary.findChild(SummaryGraphs) is not None)
     assert page.details.summary.findChild(SummaryGraphs).memory.style_of_chart.min_top == vm.assigned_bytes
+
+
+@pytest.mark.thorough
+def test_page_shows_tabs_only_if_it_has_several(window: MainWindow) -> None:
+    details = window.panes.details
+    one_of_each_kind = {ref.kind: ref for ref in every_object(window.context.cluster) if ref.kind in PAGES}
+    counts = set()
+    for ref in one_of_each_kind.values():
+        _reveal(window, ref)
+        counts.add(details.tabs.count())
+        assert details.tabs.tabBar().isVisible() is (details.tabs.count() > 1), ref.kind
+    assert {1, 2} <= counts
+
+
+def test_networks_opens_on_its_map(window: MainWindow) -> None:
+    _reveal(window, Ref(Kind.NETWORKS))
+    assert window.panes.details.shown_tab.objectName() == "map"

@@ -137,7 +137,12 @@ def test_every_page_has_its_status_line_at_the_same_place(user):
         for ref in refs:
             select_object(user.app, ref)
             user.until(lambda: line.sentence.endswith("."))
-            assert _places(user)[:2] == [tabs, usual_line], ref
+            if _panes(user).details.tabs.count() > 1:
+                assert _places(user)[:2] == [tabs, usual_line], ref
+            else:
+                # Without tabs, it moves up into their place.
+                user.until(lambda: _places(user)[1][0] < usual_line[0])
+                assert _places(user)[1][1] == usual_line[1], ref
 
 
 @pytest.mark.thorough
