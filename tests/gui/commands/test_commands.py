@@ -388,6 +388,8 @@ def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_br
         "clone": {"file.import-vm"},
         "new ID": {"file.import-vm"},
         "crash": {"failure.simulate"},
+        "cut power": {"failure.simulate"},
+        "quick migrate": {"vm.quick-migrate"},
         "vmotion": {"vm.live-migrate-ask"},
         "patch": {"cluster.maintenance"},
         "ARP": {"vm.live-migrate-ask", "vm.quick-migrate"},

@@ -13,25 +13,39 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.commands.command import FILE_MENU, Command, MenuEntry
+from hvgui.gui.commands.command import FILE_MENU, VM_MENU, Command, MenuEntry
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, switch_ref, vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_menus import OPPOSITES, ChoiceMenu, ReasonRow
 from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
-from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, LINE, MAX_ENTRIES, MENU_BAR, FirstOf, Layout, Submenu
+from hvgui.gui.shell.menus.menu_layout import (
+    CONTEXT_MENUS,
+    LINE,
+    MAX_ENTRIES,
+    MENU_BAR,
+    DuringJob,
+    FirstOf,
+    Layout,
+    LayoutEntry,
+    Submenu,
+)
 from hvgui.gui.shell.menus.palette_model import Entry, PaletteModel
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import use_terms_of
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.shipped import shipped_file
 from stand_in import StandInSession
 
-_ELSEWHERE = {"view.menu"}  # only a key
+_ELSEWHERE = {"view.menu", "vm.quick-migrate"}  # a key, and an option of Migrate
 """Commands that aren't in any menu because they are offered elsewhere."""
 _CLUSTER, _VOLUME = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0)
 
@@ -40,7 +54,7 @@ def commands_in(layout: Layout) -> Iterator[str]:
     for entry in layout:
         if isinstance(entry, Submenu):
             yield from commands_in(entry.entries)
-        elif isinstance(entry, FirstOf):
+        elif isinstance(entry, (FirstOf, DuringJob)):
             yield from entry.commands
         elif entry != LINE:
             yield entry
@@ -91,14 +105,17 @@ def _with_submenus(layout: Layout) -> Iterator[Layout]:
             yield from _with_submenus(entry.entries)
 
 
+def _entry_count(entry: LayoutEntry) -> int:
+    if isinstance(entry, DuringJob):
+        return len(entry.commands)
+    return int(entry not in (LINE, *_NOT_IN_A_LAB))
+
+
 def test_no_layout_but_file_has_more_than_14_entries_in_any_state() -> None:
     for layout in (*CONTEXT_MENUS.values(), *MENU_BAR.values()):
         for one in _with_submenus(layout):
-            assert (
-                sum(entry not in (LINE, *_NOT_IN_A_LAB) for entry in one) - (one is MENU_BAR[FILE_MENU])
-                <= MAX_ENTRIES
-                == 14
-            ), one
+            count = sum(map(_entry_count, one))
+            assert count - (one is MENU_BAR[FILE_MENU]) <= MAX_ENTRIES == 14, one
 
 
 def test_window_has_at_most_150_commands_and_30_shortcuts() -> None:
@@ -118,9 +135,8 @@ def test_every_command_has_a_menu_location() -> None:
 @pytest.mark.thorough
 def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
     assert _outline(_menu(window, _vm(window))) == (
-        "[Live migrate...] [Quick migrate...] [Show progress or result] [Cancel task] / "
-        "[Add disk...] [Dynamic Memory...] "
-        "[Checkpoint] [Import with new ID...] / [Power] [Storage] [Simulate] [Manage] / [Settings...]"
+        "[Live migrate...] [Add disk...] [Import with new ID...] [Dynamic Memory...] / "
+        "[Power] [Checkpoint] [Storage] [Simulate] [Manage] / [Settings...]"
     ).replace("Checkpoint", window.registry.actions["vm.snapshot"].text())
     assert _outline(_menu(window, node_ref(0))) == (
         "[Drain...] [Resume and fail roles back...] [What if it fails] / "
@@ -133,6 +149,49 @@ def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
         "[Simulate] [Reports] [Manage] / [Settings...]"
     )
     assert _outline(_menu(window, Ref(Kind.EVENTS))) == "[Incident report...] [Export list...]"
+
+
+def _vm_menus(window: MainWindow, *refs: Ref) -> list[list[str]]:
+    """Return the entries of the context menu and of the menu bar's menu for some VMs."""
+    context_menu = _menu(window, *refs)
+    in_bar = next(action.menu() for action in window.menuBar().actions() if action.text() == VM_MENU)
+    in_bar.aboutToShow.emit()
+    return [[action.objectName() for action in _entries(menu)] for menu in (context_menu, in_bar)]
+
+
+@pytest.mark.thorough
+def test_four_dialogs_come_first_and_a_running_job_below_them(window: MainWindow) -> None:
+    four = ["vm.live-migrate-ask", "vm.add-disk", "file.import-vm", "vm.memory"]
+    cluster = window.context.cluster
+    running = _vm(window)
+    off = _vm(window, VmState.OFF)
+    for refs in ((running,), (off,), (running, off)):
+        for listed in _vm_menus(window, *refs):
+            assert listed[:4] == four
+            assert {"vm.quick-migrate", "vm.show-job", "task.cancel"}.isdisjoint(listed)
+    vm = cluster.vms[running.vm]
+    target = NodeId((vm.owner + 1) % 3)
+    task = Task(TaskId(0), TaskKind.LIVE_MIGRATION, vm.id, vm.owner, target, TaskState.RUNNING, Phase.COPYING, 0, 0)
+    cluster.put(task)
+    cluster.put(replace(vm, task=task.id))
+    window.context.bridge.revision += 1
+    for refs in ((running,), (off, running)):
+        for listed in _vm_menus(window, *refs):
+            assert listed[:6] == [*four, "vm.show-job", "task.cancel"]
+    assert "task.cancel" not in _ids(_menu(window, off))
+
+
+@pytest.mark.thorough
+def test_migrate_opens_for_a_vm_that_can_only_be_quick_migrated(window: MainWindow) -> None:
+    cluster = window.context.cluster
+    vm = cluster.vms[_vm(window).vm]
+    for link in list(cluster.links.values()):
+        if link.node == vm.owner:
+            cluster.put(replace(link, up=False))
+    target = NodeId((vm.owner + 1) % 3)
+    assert blockers(LiveMigrate(vm.id, target).check(cluster))
+    assert not blockers(QuickMigrate(vm.id, target).check(cluster))
+    assert _entries(_menu(window, vm_ref(vm.id)))[0].isEnabled()
 
 
 @pytest.mark.thorough

@@ -277,7 +277,7 @@ def _by_hand(user: Newcomer) -> None:
     _step(user, 1)
     menu = user.sees(QMenu, "context menu")
     offered = {without_mnemonic(action.text()).partition("\t")[0] for action in menu.actions() if action.isEnabled()}
-    assert {"Live migrate...", "Quick migrate..."} <= offered
+    assert "Live migrate..." in offered
     menu.close()
 
 

@@ -14,7 +14,10 @@ FAULT_PAGES = (
     CommandPage(
         "node",
         "Node",
-        ("Simulate node failure", "crash", "failover", "fail node", "kill", "power failure", "blue screen"),
+        (
+            *("Simulate node failure", "crash", "failover", "fail node", "kill", "blue screen"),
+            *("power failure", "power loss", "cut the power", "pull the plug"),
+        ),
     ),
     CommandPage("hang", "Cluster service hangs", ("Simulate unresponsive Cluster service", "hang", "freeze")),
     CommandPage("service", "Cluster service crashes", ("Simulate crash of Cluster service",)),

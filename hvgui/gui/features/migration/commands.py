@@ -44,6 +44,12 @@ def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Clust
             return
 
 
+def _live_or_quick(cluster: Cluster, ref: Ref) -> Iterator[str]:
+    """No menu has Quick migrate, so Migrate also opens for a VM that can only move that way."""
+    yield from _to_any_node(LiveMigrate, cluster, ref)
+    yield from _to_any_node(QuickMigrate, cluster, ref)
+
+
 COMMANDS = (
     Command(
         "vm.live-migrate-ask",
@@ -53,8 +59,8 @@ COMMANDS = (
         "transfer",
         "Ctrl+M",
         run=partial(_ask, TaskKind.LIVE_MIGRATION),
-        objections=partial(_to_any_node, LiveMigrate),
-        explanation="Live migrates the VM to a node that you select, with a forecast.",
+        objections=_live_or_quick,
+        explanation="Moves the VM to another node by live or quick migration, with a forecast.",
     ),
     Command(
         "vm.quick-migrate",

@@ -34,7 +34,7 @@ DYNAMIC_MEMORY_COMMANDS = (
         "Dynamic Memory...",
         VM_MENU,
         VM,
-        "stack-2",
+        "gauge",
         run=opens("features.vms.memory.dialog:open_dynamic_memory", the_vms, place=OpenMode.BESIDE),
         needs=lambda release: release.features.dynamic_memory,
         explanation=(

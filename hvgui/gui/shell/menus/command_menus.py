@@ -1,7 +1,8 @@
 """Builds menus for the current selection, with the reason for each disabled entry.
 
 An entry keeps its place whatever the state of its object, because the hand remembers it. So an unavailable entry is
-gray instead of missing, and reasons come after the last entry. An obvious reason is only a tooltip.
+gray instead of missing, and reasons come after the last entry. An obvious reason is only a tooltip. The
+exception is a running job, whose entries come and go with it.
 
 Of a pair of opposite commands, only the relevant one is offered. If neither is available, the object's state determines
 which one is shown with its reason.
@@ -22,9 +23,11 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.commands.availability import missing_feature_reason
 from hvgui.gui.commands.command import Command, MenuEntry, chosen
-from hvgui.gui.model.objects import Ref
+from hvgui.gui.jobs.finding import JOB_TASK_KINDS
+from hvgui.gui.model.cancellations import cancellation_of
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu
+from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, DuringJob, FirstOf, Layout, LayoutEntry, Submenu
 from hvgui.gui.shell.menus.obvious_reasons import is_reason_obvious
 from hvgui.gui.style.accessibility import CommandMenu
 from hvgui.gui.style.icons import icon
@@ -159,7 +162,7 @@ class LaidOutMenu(CommandMenu):
                     reasons[action] = reason
         add_reasons(menu, reasons)
 
-    def _actions(self, entry: str | Submenu | FirstOf, menu: QMenu) -> list[tuple[QAction, str]]:
+    def _actions(self, entry: LayoutEntry, menu: QMenu) -> list[tuple[QAction, str]]:
         """Return the current actions for a layout entry, with the reason for any that is disabled."""
         commands = self._commands(entry)
         if not isinstance(entry, Submenu) or not commands:
@@ -170,7 +173,7 @@ class LaidOutMenu(CommandMenu):
         self._fill(submenu, entry.entries)
         return [(submenu.menuAction(), "")]
 
-    def _commands(self, entry: str | Submenu | FirstOf) -> tuple[Command, ...]:
+    def _commands(self, entry: LayoutEntry) -> tuple[Command, ...]:
         checker = self._registry.checker
         if isinstance(entry, Submenu):
             return tuple(command for child in entry.entries for command in self._commands(child))
@@ -179,6 +182,10 @@ class LaidOutMenu(CommandMenu):
             supported = [command for command in commands if not missing_feature_reason(command, self._registry.context)]
             available = [command for command in supported if checker.verdict(command).enabled]
             return tuple(available or supported)[:1]
+        if isinstance(entry, DuringJob):
+            if not _has_running_job(self._registry.context):
+                return ()
+            return tuple(BY_ID[command_id] for command_id in entry.commands)
         if entry == LINE:
             return ()
         return offered(entry, self._registry.context, checker)
@@ -238,6 +245,18 @@ def add_reasons(menu: QMenu, reasons: dict[QAction, str]) -> None:
         # A reason of many entries, such as viewing the past, is about the whole menu.
         subject = ", ".join(titles) if len(titles) < _SEVERAL else ""
         menu.addAction(ReasonRow(reason, menu, subject))
+
+
+def _has_running_job(context: CommandContext) -> bool:
+    """Return whether the selection has a task with a dialog to show, or one that can be canceled."""
+    if not context.has_lab:
+        return False
+    selected = set(context.refs)
+    for task in context.cluster.tasks.values():
+        is_selected = Ref(Kind.TASK, task.id) in selected or (task.vm is not None and vm_ref(task.vm) in selected)
+        if is_selected and (task.kind in JOB_TASK_KINDS or cancellation_of(task) is not None):
+            return True
+    return False
 
 
 def is_relevant(command: str, opposite: str, context: CommandContext, checker: AvailabilityChecker) -> bool:

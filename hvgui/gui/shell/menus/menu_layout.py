@@ -30,7 +30,14 @@ class FirstOf(msgspec.Struct, frozen=True):
     commands: tuple[str, ...]
 
 
-Layout = tuple[str | Submenu | FirstOf, ...]
+class DuringJob(msgspec.Struct, frozen=True):
+    """Entries that only appear while a selected VM has a running job."""
+
+    commands: tuple[str, ...]
+
+
+LayoutEntry = str | Submenu | FirstOf | DuringJob
+Layout = tuple[LayoutEntry, ...]
 """IDs of commands, separators and submenus, from the top."""
 
 
@@ -43,7 +50,7 @@ def _simulate(*entries: str) -> Submenu:
 
 
 def _manage(*entries: str) -> Submenu:
-    return Submenu("Manage", "list-check", entries)
+    return Submenu("Manage", "tool", entries)
 
 
 _FAILURE = ("failure.simulate", "failure.restore")
@@ -51,15 +58,16 @@ _NEW_VMS = ("new-vm.create", "file.import-vm")
 _NEW_STORAGE = ("pool.new-volume", "csv.enable", "csv.add")
 
 _VM: Layout = (
-    *("vm.connect", LINE),
-    *("vm.live-migrate-ask", "vm.quick-migrate", "vm.show-job", "task.cancel", LINE),
-    *("vm.add-disk", "vm.memory", "vm.snapshot", "file.import-vm", LINE),
+    *("vm.live-migrate-ask", "vm.add-disk", "file.import-vm", "vm.memory", LINE),
+    *(DuringJob(("vm.show-job", "task.cancel")), LINE),
+    "vm.connect",
     _submenu(
         "Power",
         "power",
         *("vm.shut-down", "vm.start-on", "vm.save", "vm.pause", "vm.move", LINE),
         *("vm.turn-off", "vm.reset", "vm.delete-saved-state"),
     ),
+    "vm.snapshot",
     _submenu(
         "Storage",
         "database",
@@ -179,8 +187,7 @@ MENU_BAR: dict[str, Layout] = {
         *("view.sort", "view.export-list", LINE, "view.expand", "view.collapse"),
         _submenu("Folders and searches", "folder", *_FOLDERS),
     ),
-    # With one more entry it would be too long. The band of the selected VM leads to its job.
-    command.VM_MENU: ("new-vm.create", LINE, *(entry for entry in _VM if entry != "vm.show-job")),
+    command.VM_MENU: (*_VM, LINE, "new-vm.create"),
     command.CLUSTER_MENU: _CLUSTER,
     command.NODE_MENU: (*_NODE, LINE, _submenu("Site or rack", "sitemap", *_PLACE)),
     command.STORAGE_MENU: (

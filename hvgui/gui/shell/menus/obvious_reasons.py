@@ -11,7 +11,6 @@ _MENUS_OF_THE_WINDOW = (EDIT_MENU, VIEW_MENU, TIME_MENU)
 _NEED_A_RUNNING_VM = frozenset(
     {
         "vm.live-migrate-ask",
-        "vm.quick-migrate",
         "vm.save",
         "vm.pause",
         "vm.turn-off",

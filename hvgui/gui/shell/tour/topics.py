@@ -289,7 +289,7 @@ TOPICS = (
     ),
     TourTopic(
         "Migrate by hand",
-        "As in Failover Cluster Manager, a right-click on a VM offers both live and quick migration.",
+        "As in Failover Cluster Manager, you right-click a VM to move it. The dialog offers live and quick migration.",
         (TourStep("Open the menu of FS01", _FS01, _FS01_READY, command=CONTEXT_MENU),),
     ),
     TourTopic(

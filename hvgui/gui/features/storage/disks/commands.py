@@ -77,7 +77,7 @@ COMMANDS = (
         "Add disk...",
         VM_MENU,
         VM,
-        "file-plus",
+        "circle-plus",
         "Ctrl+D",
         run=opens("features.storage.disks.add_disk.dialog:add_disk_dialog", the_vm, place=OpenMode.BESIDE),
         reason=_why_not_add,

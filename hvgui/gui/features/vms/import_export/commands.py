@@ -49,7 +49,7 @@ FILE_COMMANDS = (
         "file.import-vm",
         "Import with new ID...",
         FILE_MENU,
-        icon="file-import",
+        icon="copy-plus",
         run=lambda context: context.window.import_vm("", context.one_node),
         reason=_no_lab,
         changes=True,
