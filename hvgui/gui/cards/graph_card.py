@@ -62,11 +62,11 @@ class GraphCard(QAbstractButton):
             title = self.short_title()
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            box(painter, bounds, 6, inks.card, inks.border)
+            box(painter, bounds, 6, inks.card, inks.accent if self.isChecked() else inks.border)
             if self.hasFocus():
                 box(painter, bounds, 6, None, inks.accent, 2)
             write(painter, row, figure, inks.bold, inks.text, RIGHT)
-            write(painter, title_area, title, inks.small, inks.muted, LEFT)
+            write(painter, title_area, title, inks.small, inks.accent if self.isChecked() else inks.muted, LEFT)
             if line_area.width() < inks.line:
                 return
             if len(self._points) > 1:

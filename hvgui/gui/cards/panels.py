@@ -1,4 +1,4 @@
-"""Panels, bars and icons of the Health and Capacity tabs. They take the scheme's colors when they are painted."""
+"""The panels and bars of pages. They take the scheme's colors when they are painted."""
 
 from __future__ import annotations
 
@@ -23,6 +23,16 @@ def page_color() -> QColor:
 def panel_color() -> QColor:
     """Return the background of a panel."""
     return QColor(colors().window if colors().is_dark else colors().base)
+
+
+def ground_color(widget: QWidget) -> QColor:
+    """Return the color behind a graph: that of its panel, or of a dialog's graph area."""
+    parent = widget.parentWidget()
+    while parent is not None and not parent.isWindow():
+        if isinstance(parent, Panel):
+            return panel_color()
+        parent = parent.parentWidget()
+    return QColor(colors().base)
 
 
 def paint_panel(widget: QWidget, *, is_marked: bool = False) -> None:

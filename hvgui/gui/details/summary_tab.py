@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 _TWO_COLUMNS_WIDTH = 780
 """Minimum width for showing cards side by side."""
-_GRAPHS_HEIGHT = 200
+_GRAPHS_HEIGHT = 268
 _LONGEST_WORD = 24
 
 

@@ -15,9 +15,9 @@ from PySide6.QtGui import (
 from PySide6.QtWidgets import QSizePolicy, QSpacerItem, QWidget
 
 from hvgui.cluster.values.marks import marked
-from hvgui.gui.graphs.axes import AxisScale, Ticks, scale_for, time_ticks
+from hvgui.gui.graphs.axes import AxisScale, Ticks, scale_for, ticks_around_now, time_ticks
 from hvgui.gui.graphs.legend import Legend
-from hvgui.gui.graphs.plot import ChartStyle, Drawing, Line, Plot, as_steps, value_at
+from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, Line, Plot, as_steps, value_at
 from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, decimate, gap_moments, with_breaks
 from hvgui.gui.model.scheduling import PreloadedCall
 from hvgui.gui.style.accessibility import set_accessible_role
@@ -57,16 +57,15 @@ class Chart(QWidget):
     is_measured = False
     """Whether its lines come from readings, which can lack values for a while."""
 
-    def __init__(
-        self, style: ChartStyle, parent: QWidget | None = None, *, shows_time: bool = True, min_plot_height: int = 0
-    ) -> None:
+    present_seconds: float | None = None
+    """The moment that the time axis calls "now". Without one, the axis shows the clock."""
+
+    def __init__(self, style: ChartStyle, parent: QWidget | None = None, *, min_plot_height: int = 0) -> None:
         super().__init__(parent)
         self.style_of_chart = style
         self._is_assumed = False
-        self._shows_time = shows_time
-        if shows_time:
-            min_plot_height += self.fontMetrics().height() + 5
-        self._min_height = max(_MIN_HEIGHT, min_plot_height)
+        ruler_height = self.fontMetrics().height() + 5
+        self._min_height = max(_MIN_HEIGHT, min_plot_height + ruler_height)
         self._min_top = style.min_top
         self._plot: Plot | None = None
         self._drawing: Drawing | None = None
@@ -101,6 +100,11 @@ class Chart(QWidget):
     def canvas(self) -> QWidget | None:
         """The area with the lines, or None until the plot has been created."""
         return None if self._plot is None else self._plot.canvas
+
+    def summary(self) -> tuple[str, Drawing]:
+        """Return what a small graph shows of it: the latest value of its first line, and the contents."""
+        drawing = self._drawing or Drawing((EMPTY_LINE,), 0.0, 1.0)
+        return self._figures(drawing, None)[0] or "", drawing
 
     def put_beside(self, widget: QWidget) -> None:
         """Place a widget at the right of the plot, below the legend."""
@@ -164,6 +168,8 @@ class Chart(QWidget):
         plot.show_cursor(self._read_at)
 
     def _time_ticks(self, drawing: Drawing, most: int) -> Ticks:
+        if self.present_seconds is not None:
+            return ticks_around_now(drawing.start_seconds, drawing.end_seconds, self.present_seconds, most)
         most = max(2, int(most / text_scale(self)))  # Times of the clock are long.
         return time_ticks(self.style_of_chart.clock, drawing.start_seconds, drawing.end_seconds, most)
 
@@ -235,7 +241,7 @@ class Chart(QWidget):
         self._plot_timer.start()
 
     def _new_plot(self) -> Plot:
-        return Plot(self.style_of_chart.lines, self, shows_time=self._shows_time)
+        return Plot(self.style_of_chart.lines, self)
 
     def _create_plot(self) -> None:
         if not self.isVisible():

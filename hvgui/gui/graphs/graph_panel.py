@@ -1,4 +1,4 @@
-"""The base of all graph panels: charts above each other, updated at most fifteen times a second while visible."""
+"""The base of all graph panels: a gallery of charts, updated at most fifteen times a second while visible."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QComboBox, QMenu, QToolButton, QWidget
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.chart_gallery import ChartGallery
 from hvgui.gui.graphs.export import copy_picture, save
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.plot import ChartStyle
@@ -26,6 +27,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 REFRESH_MS = 66
+PAGE_PLOT_HEIGHT = 200
+"""The least height in pixels of the area with the lines, on a page."""
 SPANS_SECONDS = (60.0, 600.0, 3600.0)
 """The time spans to choose from: one minute, ten minutes, one hour."""
 _LONG_SPANS_SECONDS = (86_400.0, 7 * 86_400.0, math.inf)
@@ -43,13 +46,12 @@ class GraphPanel(QWidget):
         self.status = ElidedLabel(self)
         self.choice = with_name(QComboBox(self), "time span", tr("Time span"))
         self.choice.currentIndexChanged.connect(self._on_span_chosen)
-        self.charts = QWidget(self)
+        self.charts = ChartGallery(self)
         self.charts.setAccessibleName(title)
-        self._column = vbox(margins=0, spacing=6)
-        self.charts.setLayout(self._column)
+        self.charts.chosen.connect(self._remember_chart)
         self.export_button = self._export_button(title)
-        controls = hbox((self.status, 1), self.choice, self.export_button, margins=0)
-        self.page_column = vbox(controls, (self.charts, 1), margins=(8, 6, 8, 6), spacing=4)
+        self.controls = hbox((self.status, 1), self.choice, self.export_button, margins=0)
+        self.page_column = vbox(self.controls, (self.charts, 1), margins=(16, 0, 16, 12), spacing=8)
         self.setLayout(self.page_column)
         self._timer = timer("graph refresh", self, self.refresh_if_seen, REFRESH_MS)
         bridge.frame_arrived.connect(self._refresh_soon)
@@ -67,12 +69,16 @@ class GraphPanel(QWidget):
         button.setMenu(menu)
         return button
 
-    def add_chart(self, style: ChartStyle, *, shows_time: bool = True, stretch: int = 1) -> Chart:
-        """Add a chart below the others."""
-        chart = Chart(style, self.charts, shows_time=shows_time)
-        chart.pointed_at.connect(self._read_all_at)
-        self._column.addWidget(chart, stretch)
+    def add_chart(self, style: ChartStyle) -> Chart:
+        """Add a chart after the others."""
+        chart = Chart(style, self.charts.panel, min_plot_height=PAGE_PLOT_HEIGHT)
+        self.charts.add(chart)
+        if style.title == self.history.large_chart_title:
+            self.charts.choose(chart)
         return chart
+
+    def _remember_chart(self, title: str) -> None:
+        self.history.large_chart_title = title
 
     def offer_spans(self) -> None:
         """Let the user select the time span, which is remembered for all panels."""
@@ -111,14 +117,14 @@ class GraphPanel(QWidget):
 
     def refresh_if_seen(self) -> None:
         """Update the charts if they are visible."""
-        if self.isVisible():
-            self.refresh()
-
-    def _read_all_at(self, moment_seconds: float | None) -> None:
-        """Show the same cursor in all charts of the panel."""
-        for chart in self.charts.findChildren(Chart):
-            if chart is not self.sender():
-                chart.read_at(moment_seconds)
+        if not self.isVisible():
+            return
+        # As in the dialogs, the axis counts from now. Days, and a look at the past, need the clock.
+        counts_from_now = self.choice.currentData() in SPANS_SECONDS and not self.history.is_looking
+        for chart in self.findChildren(Chart):
+            chart.present_seconds = self.history.now_seconds if counts_from_now else None
+        self.refresh()
+        self.charts.update_cards()
 
     def _refresh_soon(self) -> None:
         if self.isVisible() and not self._timer.isActive():
@@ -132,12 +138,12 @@ class GraphPanel(QWidget):
                 self.history.long_span_seconds = None
             elif chosen in _LONG_SPANS_SECONDS:
                 self.history.long_span_seconds = chosen
-            self.refresh()
+            self.refresh_if_seen()
 
     def showEvent(self, event: QShowEvent) -> None:
         """Update what has changed while hidden."""
         super().showEvent(event)
-        self.refresh()
+        self.refresh_if_seen()
 
     # Copying and saving
 

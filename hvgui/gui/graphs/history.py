@@ -50,6 +50,8 @@ class GraphHistory(QObject):
         self._past.changed.connect(self.past_came)
         self.long_span_seconds: float | None = None
         """The time span that the user has selected, if only a recording has it. Other windows don't remember it."""
+        self.large_chart_title = ""
+        """The graph that was last shown large. The next object's page opens on it too."""
         self._long_pasts: dict[float, PastMetrics] = {}
         """Those of a recording that reach further back, by their length. The longer ones are coarser."""
         if bridge.time_ns > 0:

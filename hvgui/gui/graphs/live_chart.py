@@ -14,9 +14,10 @@ from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsRec
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.marks import marked
+from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.axes import Quantity, Ticks, ticks_around_now, ticks_since
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color
+from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.graphs.plot import (
     EMPTY_LINE,
     ChartStyle,
@@ -36,7 +37,6 @@ from hvgui.gui.style.translate import tr
 
 MAIN_PLOT_HEIGHT = 150
 """The minimum height in pixels of the area with the lines, in a dialog's main graph."""
-_LINE_WIDTH = 1.6
 _NEW_LAB_SPANS_SECONDS = (30.0, 60.0, 120.0)
 """A new lab has little history, so the axis grows with it in steps instead of being mostly empty."""
 _MIN_SECONDS_AFTER = 60.0
@@ -344,9 +344,7 @@ def _stacked_lines(curves: tuple[Curve, ...], lines: tuple[Line, ...]) -> list[L
 
 
 class _LivePlot(Plot):
-    """Adds areas, limits and the "now" line to a plot. It has few points, so it can afford smooth lines."""
-
-    has_time_grid = False
+    """Adds areas, limits and the "now" line to a plot."""
 
     def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget) -> None:
         self._now = QGraphicsLineItem()
@@ -354,7 +352,7 @@ class _LivePlot(Plot):
         self._band = QGraphicsPathItem()
         self._edge_labels = (QGraphicsSimpleTextItem(self._band), QGraphicsSimpleTextItem(self._band))
         self._limits: list[tuple[QGraphicsLineItem, QGraphicsSimpleTextItem, QGraphicsRectItem]] = []
-        super().__init__(lines, parent, shows_time=True)
+        super().__init__(lines, parent)
         for item, height in ((self._now, 30), (self._hatch, -5), (self._band, -20)):
             item.setZValue(height)
             self._box.addItem(item, ignoreBounds=True)
@@ -364,15 +362,7 @@ class _LivePlot(Plot):
         self._now.setPen(cosmetic_pen(colors().text))
         for area in (self._hatch, self._band):
             area.setPen(Qt.PenStyle.NoPen)
-        for place, (style, curve) in enumerate(zip(self._styles, self._curves, strict=True)):
-            # pyqtgraph fills an area in strips, whose seams would show with antialiasing.
-            curve.opts["antialias"] = not style.stacked
-            curve.setZValue(-10 - place / len(self._styles) if style.stacked else 0)
-            pen = cosmetic_pen(line_color(style.role), _LINE_WIDTH, dashed=style.dashed)
-            curve.setPen(None if style.stacked or style.hatched else pen)
-            if style.stacked:
-                curve.setFillLevel(0.0)
-                curve.setBrush(stack_color(style.role, place, style.hue))
+        for style in self._styles:
             if style.hatched:
                 self._hatch.setBrush(QBrush(line_color(style.role), Qt.BrushStyle.BDiagPattern))
 
@@ -479,7 +469,7 @@ class _LivePlot(Plot):
         self._style_label(label, limit.label, color)
         label.setPos(start, limit.value)
         ground.setRect(label.boundingRect().adjusted(-2, 2, 2, -2))
-        ground.setBrush(QColor(colors().base))
+        ground.setBrush(ground_color(self.widget))
         # Above its line where there is room, because curves stay below a maximum.
         height = label.boundingRect().height()
         has_room = (1 - limit.value / top) * self.canvas.height() >= height

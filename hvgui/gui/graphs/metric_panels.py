@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 import numpy as np
-from PySide6.QtWidgets import QBoxLayout, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
@@ -22,17 +22,21 @@ from hvgui.cluster.rules.knowledge.figures import (
 )
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.panels import Panel
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.chart_gallery import PANEL_MARGINS
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.graph_panel import GraphPanel
+from hvgui.gui.graphs.graph_panel import PAGE_PLOT_HEIGHT, GraphPanel
 from hvgui.gui.graphs.history import GraphHistory
 from hvgui.gui.graphs.metric_history import StoredMetrics
 from hvgui.gui.graphs.migration_drawing import blackout_bands, draw_stream, series_of, stream_style
 from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle, ShadedBand
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.model.labels.figures import is_sample_assumed
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -67,8 +71,8 @@ class MetricsPanel(GraphPanel):
         """Whether its values come from readings, which lack what only a simulation knows."""
         self.offer_spans()
 
-    def add_chart(self, style: ChartStyle, *, shows_time: bool = True, stretch: int = 1) -> Chart:
-        chart = super().add_chart(style, shows_time=shows_time, stretch=stretch)
+    def add_chart(self, style: ChartStyle) -> Chart:
+        chart = super().add_chart(style)
         chart.is_measured = self.is_measured
         return chart
 
@@ -99,14 +103,14 @@ class NodePanel(MetricsPanel):
         name = record.name if record is not None else tr("a node that was removed")
         super().__init__(bridge, tr("Graphs of {name}", name=name))
         self.node = node
-        self.cpu = self.add_chart(_cpu_style("Used", "Hypervisor"), shows_time=False)
+        self.cpu = self.add_chart(_cpu_style("Used", "Hypervisor"))
         memory_lines = (
             LineStyle(tr("Used"), ColorRole.MAIN, filled=True),
             LineStyle(tr("Available"), ColorRole.THIRD),
             LineStyle(tr("Reserved for host"), ColorRole.LIMIT, dashed=True),
         )
         memory_bytes = record.memory_bytes if record is not None else 0
-        self.memory = self.add_chart(_memory_style(memory_lines, memory_bytes), shows_time=False)
+        self.memory = self.add_chart(_memory_style(memory_lines, memory_bytes))
         network_lines = (LineStyle(tr("Sent"), ColorRole.SECOND), LineStyle(tr("Received"), ColorRole.MAIN))
         self.network = self.add_chart(ChartStyle(tr("Network"), Quantity.RATE, network_lines))
 
@@ -143,10 +147,10 @@ class VmPanel(MetricsPanel):
         name = record.name if record is not None else tr("a virtual machine that was deleted")
         super().__init__(bridge, tr("Graphs of {name}", name=name))
         self.vm = vm
-        self.cpu = self.add_chart(_cpu_style("Used", "Demand"), shows_time=False)
+        self.cpu = self.add_chart(_cpu_style("Used", "Demand"))
         memory_lines = usual_lines("Assigned", "Demand", "Target", "Balloon")
         startup_bytes = record.memory.settings.startup_bytes if record is not None else 0
-        self.memory = self.add_chart(_memory_style(memory_lines, startup_bytes), shows_time=False)
+        self.memory = self.add_chart(_memory_style(memory_lines, startup_bytes))
         self.disks = self.add_chart(ChartStyle(tr("Disks"), Quantity.OPERATIONS, usual_lines("Used", "Demand")))
         self.stream = self.add_chart(stream_style())
 
@@ -169,7 +173,8 @@ class VmPanel(MetricsPanel):
         self.disks.mark_as_assumed(is_sample_assumed(self.bridge.cluster, record, Input.DISK_LOAD))
         self.draw(self.disks, *self.history.seen(StoredMetrics.VM_DISKS, self.vm, start))
         track = self.history.streams.track(self.vm)
-        self.stream.setVisible(not self.is_measured and (track is not None or record.clients.video is not None))
+        has_video = track is not None or record.clients.video is not None
+        self.charts.offer(self.stream, is_offered=has_video and not self.is_measured)
         if track is not None:
             self.stream.draw(draw_stream(track, start, end, self._blackouts_since(start)))
         else:
@@ -200,12 +205,21 @@ class SummaryGraphs(MetricsPanel):
         super().__init__(bridge, tr("Processor and memory"))
         self._series = series
         self._vm = vm
-        for control in (self.status, self.choice, self.export_button):
+        for control in (self.status, self.choice, self.export_button, self.charts):
             control.hide()
-        self._column.setDirection(QBoxLayout.Direction.LeftToRight)
-        self._column.setSpacing(12)
-        self.cpu = self.add_chart(_cpu_style("Used"))
-        self.memory = self.add_chart(_memory_style(usual_lines(memory_name), max(1e9, whole_bytes)))
+        self._row = hbox(spacing=12)
+        add_layout(self.page_column, self._row)
+        self.page_column.setContentsMargins(0, 0, 0, 0)
+        self.cpu = self._add_beside(_cpu_style("Used"))
+        self.memory = self._add_beside(_memory_style(usual_lines(memory_name), max(1e9, whole_bytes)))
+
+    def _add_beside(self, style: ChartStyle) -> Chart:
+        panel = Panel(self)
+        chart = Chart(style, panel, min_plot_height=PAGE_PLOT_HEIGHT)
+        chart.is_measured = self.is_measured
+        panel.setLayout(vbox(chart, margins=PANEL_MARGINS))
+        self._row.addWidget(panel, 1)
+        return chart
 
     def refresh(self) -> None:
         """Update both graphs."""
@@ -220,23 +234,17 @@ class SummaryGraphs(MetricsPanel):
 class StoragePanel(MetricsPanel):
     """Operations, throughput and latency. Subclasses define the objects."""
 
-    ends_with_latency = True
-
     def __init__(self, bridge: Bridge, record: Lun | San | Volume | None, *rates: str) -> None:
         """`rates`: the names of the lines of throughput."""
         super().__init__(bridge, tr("Graphs of {name}", name="–" if record is None else record.name))
-        operations = ChartStyle(tr("Operations"), Quantity.OPERATIONS, usual_lines("IOPS"))
-        self.operations = self.add_chart(operations, shows_time=False)
-        self.rate = self.add_chart(
-            ChartStyle(tr("Throughput"), Quantity.RATE, usual_lines(*rates)),
-            shows_time=self.is_measured and self.ends_with_latency,
-        )
+        operations = ChartStyle(tr("Operations"), Quantity.OPERATIONS, usual_lines("Reads and writes"))
+        self.operations = self.add_chart(operations)
+        self.rate = self.add_chart(ChartStyle(tr("Throughput"), Quantity.RATE, usual_lines(*rates)))
         latency = ChartStyle(tr("Latency"), Quantity.LATENCY, (LineStyle(tr("Latency per operation"), ColorRole.MAIN),))
-        self.latency = self.add_chart(latency, shows_time=self.ends_with_latency)
+        self.latency = self.add_chart(latency)
         sans = bridge.cluster.sans.values()
         self.latency.mark_as_assumed(any(rests_on_stand_in(bridge.cluster, san, Input.STORAGE_SPEED) for san in sans))
-        if self.is_measured:
-            self.latency.hide()
+        self.charts.offer(self.latency, is_offered=not self.is_measured)
         self._record = record
 
     def mark_load(self) -> None:
@@ -297,8 +305,6 @@ class SanPanel(LunsPanel):
 
 class VolumePanel(StoragePanel):
     """One Cluster Shared Volume: direct and redirected access, and free space."""
-
-    ends_with_latency = False
 
     def __init__(self, bridge: Bridge, volume: VolumeId) -> None:
         direct = "Direct" if bridge.following is None else "Read and written by VMs"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import chain, islice
 from typing import TYPE_CHECKING
 
@@ -24,6 +24,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Quantity, Ticks
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import HUES, ColorRole
+from hvgui.gui.graphs.graph_panel import PAGE_PLOT_HEIGHT
 from hvgui.gui.graphs.history import GraphHistory
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
 from hvgui.gui.graphs.metric_panels import MetricsPanel
@@ -31,9 +32,8 @@ from hvgui.gui.graphs.plot import ChartStyle, Drawing, Line, LineStyle
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.terms import is_simulated
-from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, with_name
+from hvgui.gui.widgets.controls import Label, WrappedLabel, with_name
 from hvgui.requests.checks.start_checks import overcommitment, room_for
 
 if TYPE_CHECKING:
@@ -53,19 +53,21 @@ class HostMemoryPanel(MetricsPanel):
         name = record.name if record is not None else tr("a node that was removed")
         super().__init__(bridge, tr("Memory of {name}", name=name))
         self.node = node
-        self.stack = StackChart(self.charts)
-        self.stack.pointed_at.connect(self._read_all_at)
-        self._column.addWidget(self.stack, 2)
+        self.stack = StackChart(self.charts.panel, min_plot_height=PAGE_PLOT_HEIGHT)
+        self.charts.add(self.stack)
         overhead = LineStyle(tr("Processor time for address translation and emulation"), ColorRole.SECOND, filled=True)
         self.overhead = self.add_chart(ChartStyle(tr("Hypervisor"), Quantity.OVERHEAD, (overhead,), min_top=0.05))
-        self.overhead.setVisible(is_simulated())  # No reading measures it.
+        self.charts.offer(self.overhead, is_offered=is_simulated())  # No reading measures it.
         shadow = LineStyle(tr("Shadow page tables, 1 MB per VM"), ColorRole.THIRD, filled=True)
         self.shadow = self.add_chart(ChartStyle(tr("Without SLAT"), Quantity.BYTES, (shadow,)))
         self.figures = WrappedLabel(parent=self, name="host memory figures")
         self.kind = with_name(QComboBox(self), "consolidation kind", tr("How many more VMs like this one fit"))
         self.counter = WrappedLabel(parent=self, name="consolidation")
         self.page_column.addWidget(self.figures)
-        add_layout(self.page_column, hbox(Label(tr("More VMs like"), self), self.kind, (self.counter, 1), spacing=8))
+        self.controls.insertWidget(0, Label(tr("More VMs like"), self))
+        self.controls.insertWidget(1, self.kind)
+        self.controls.insertWidget(2, self.counter, 4)
+        self.setTabOrder(self.kind, self.choice)
         self._offer_vms()
         self.kind.currentIndexChanged.connect(self.refresh_if_seen)
 
@@ -96,8 +98,9 @@ class HostMemoryPanel(MetricsPanel):
         now = Quantity.OVERHEAD.text_of(float(overhead[-1])) if len(overhead) else tr("unknown")
         description = tr("address translation and emulation take {share}", share=now)
         self.overhead.draw(Drawing(((seen, overhead),), start, end, description=description))
-        self.shadow.setVisible(bool(len(shadow)) and float(shadow.max()) > 0.0)
-        if not self.shadow.isHidden():
+        has_shadow_tables = bool(len(shadow)) and float(shadow.max()) > 0.0
+        self.charts.offer(self.shadow, is_offered=has_shadow_tables)
+        if has_shadow_tables:
             description = tr("shadow page tables take {size}", size=format_bytes(float(shadow[-1])))
             self.shadow.draw(Drawing(((seen, shadow),), start, end, description=description))
 
@@ -178,8 +181,8 @@ class Stack:
 class StackChart(LiveChart):
     """The memory of a node as a stack of its VMs, each in its own color."""
 
-    def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(tr("Host memory by VM"), Quantity.BYTES, parent, min_plot_height=100)
+    def __init__(self, parent: QWidget | None = None, *, min_plot_height: int = 100) -> None:
+        super().__init__(tr("Host memory by VM"), Quantity.BYTES, parent, min_plot_height=min_plot_height)
         self._hues: dict[str, int] = {}
         """By the name of a VM. It keeps its color when the order changes."""
 
@@ -193,6 +196,14 @@ class StackChart(LiveChart):
         capacity = LimitLine(stack.capacity_bytes, tr("For VMs: {size}", size=format_bytes(stack.capacity_bytes)))
         self.show_curves(curves, stack.end_seconds, limits=(capacity,), span=(stack.start_seconds, stack.end_seconds))
 
+    def summary(self) -> tuple[str, Drawing]:
+        """Return the memory of all VMs together."""
+        _, drawing = super().summary()
+        times = drawing.lines[0][0]
+        total = np.nansum([curve.measured[1] for curve in self.curves], axis=0)
+        figure = format_bytes(float(total[-1])) if len(times) else ""
+        return figure, replace(drawing, lines=((times, total),))
+
     def _assign_hues(self, names: list[str]) -> None:
         self._hues = {name: hue for name, hue in self._hues.items() if name in names}
         for name in names:
@@ -200,7 +211,7 @@ class StackChart(LiveChart):
                 self._hues[name] = min(set(range(MAX_LAYERS)).difference(self._hues.values()))
 
     def _time_ticks(self, drawing: Drawing, most: int) -> Ticks:
-        # The lab's clock instead of distances from now, as in the charts below.
+        # Its page decides between the clock and distances from now.
         return Chart._time_ticks(self, drawing, most)
 
     def _figure_of(self, number: int, line: Line, moment: float | None) -> str | None:

@@ -1,6 +1,6 @@
 """A typed wrapper for pyqtgraph, and the plain values that describe what it draws.
 
-It is optimized for speed: pens of width 1 without antialiasing, no automatic ranges, no checks for finite values, own
+Pages and dialogs share its look. It is optimized for speed: no automatic ranges, no checks for finite values, own
 rulers and grid, and decimated points. pyqtgraph is imported by the first plot, unless it has been preloaded.
 """
 
@@ -15,14 +15,18 @@ from PySide6.QtCore import QObject, QRectF, Qt
 from PySide6.QtGui import QBrush, QColor, QPainterPath, QPen
 from PySide6.QtWidgets import QFrame, QGraphicsPathItem, QGraphicsRectItem, QGridLayout, QWidget
 
+from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.axes import Clock, Quantity, Ruler, Ticks
-from hvgui.gui.graphs.colors import ColorRole, band_color, fill_color, line_color
+from hvgui.gui.graphs.colors import ColorRole, band_color, fill_color, line_color, stack_color
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import colors
 
 _BELOW_ZERO = 0.02
 """Space below zero as a share of the top, so that a line at zero is visible."""
+_LINE_WIDTH = 1.6
+_MAX_WIDE_POINTS = 400
+"""A line with more points is one pixel wide. It would be a smear otherwise, and Qt draws thin lines far faster."""
 _MIN_BAND_PIXELS = 3.0
 _WIDE_BAND_PIXELS = 48.0
 _LABEL_PIXELS_PER_LETTER = 7.0
@@ -46,15 +50,13 @@ def pyqtgraph() -> Any:
 class Plot:
     """Lines, areas, a grid, two rulers, and a cursor. Add `widget` to a layout."""
 
-    has_time_grid = True
-
-    def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget, *, shows_time: bool) -> None:
+    def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget) -> None:
         pg = pyqtgraph()
         self.widget = QWidget(parent)
         # A PlotWidget would also create four axes, buttons and a menu, which takes three times as long.
         self._view = pg.GraphicsView(parent=self.widget, background=None)
         self._left = Ruler(self.widget, is_vertical=True)
-        self._below = Ruler(self.widget, is_vertical=False) if shows_time else None
+        self._below = Ruler(self.widget, is_vertical=False)
         self._box = pg.ViewBox(enableMenu=False)
         self._view.setCentralItem(self._box)
         self._lay_out()
@@ -68,18 +70,19 @@ class Plot:
         self._cursor.hide()
         self._box.addItem(self._cursor, ignoreBounds=True)
         self._range = (0.0, 1.0, 1.0)
-        self._ticks: tuple[Ticks, Ticks] = ([], [])
+        self._grid_ticks: Ticks = []
         self.restyle(lines)
 
     def restyle(self, lines: tuple[LineStyle, ...]) -> None:
         """Replace all lines by empty ones with these styles."""
         self._styles = lines
+        self._widths = [_LINE_WIDTH] * len(lines)
         while len(self._curves) > len(lines):
             self._box.removeItem(self._curves.pop())
         for curve in self._curves:
             curve.setData(x=EMPTY_LINE[0], y=EMPTY_LINE[1], fillLevel=None, brush=None)
         while len(self._curves) < len(lines):
-            self._curves.append(pyqtgraph().PlotCurveItem(antialias=False, skipFiniteCheck=True))
+            self._curves.append(pyqtgraph().PlotCurveItem(skipFiniteCheck=True))
             self._box.addItem(self._curves[-1], ignoreBounds=True)
         self.dress()
 
@@ -96,8 +99,7 @@ class Plot:
         layout.setSpacing(0)
         layout.addWidget(self._left, 0, 0)
         layout.addWidget(self._view, 0, 1)
-        if self._below is not None:
-            layout.addWidget(self._below, 1, 1)
+        layout.addWidget(self._below, 1, 1)
 
     def watch_pointer(self, watcher: QObject) -> None:
         """Forward the pointer's events over the plot to an object."""
@@ -112,18 +114,34 @@ class Plot:
     def dress(self) -> None:
         """Use the colors of the current scheme."""
         scheme = colors()
-        self._view.setBackground(scheme.base)
+        self._view.setBackground(ground_color(self.widget))
         grid = QColor(scheme.border)
         grid.setAlpha(150)
         self._grid.setPen(cosmetic_pen(grid))
-        for style, curve in zip(self._styles, self._curves, strict=True):
-            curve.setPen(cosmetic_pen(line_color(style.role), dashed=style.dashed))
-            if style.filled:
-                curve.setFillLevel(0.0)
-                curve.setBrush(fill_color(style.role))
+        for number in range(len(self._styles)):
+            self._dress_line(number)
         self._cursor.setPen(cosmetic_pen(scheme.muted))
         for band in self._bands:
             band.forget_colors()
+
+    def _dress_line(self, number: int) -> None:
+        style = self._styles[number]
+        curve = self._curves[number]
+        # pyqtgraph fills an area in strips, whose seams would show with antialiasing.
+        curve.opts["antialias"] = not style.stacked
+        # Where two lines are equal, the first one shows.
+        depth = number / len(self._styles)
+        curve.setZValue(-10 - depth if style.stacked else -depth)
+        if style.stacked or style.hatched:
+            curve.setPen(None)
+        else:
+            curve.setPen(cosmetic_pen(line_color(style.role), self._widths[number], dashed=style.dashed))
+        if style.stacked:
+            curve.setFillLevel(0.0)
+            curve.setBrush(stack_color(style.role, number, style.hue))
+        elif style.filled:
+            curve.setFillLevel(0.0)
+            curve.setBrush(fill_color(style.role))
 
     @property
     def columns(self) -> int:
@@ -136,15 +154,18 @@ class Plot:
         if moved:
             self._box.setRange(xRange=(start, end), yRange=(-_BELOW_ZERO * top, top), padding=0, disableAutoRange=True)
             self._range = (start, end, top)
-        if moved or (horizontal, vertical) != self._ticks:
-            self._ticks = (horizontal, vertical)
-            self._grid.setPath(_grid_path(start, end, top, horizontal if self.has_time_grid else [], vertical))
+        if moved or vertical != self._grid_ticks:
+            self._grid_ticks = vertical
+            self._grid.setPath(_grid_path(start, end, vertical))
         self._left.show_ticks(-_BELOW_ZERO * top, top, vertical)
-        if self._below is not None:
-            self._below.show_ticks(start, end, horizontal)
+        self._below.show_ticks(start, end, horizontal)
 
     def show_line(self, number: int, line: Line) -> None:
         """Set the decimated points of a line. NaN interrupts it."""
+        width = _LINE_WIDTH if len(line[0]) <= _MAX_WIDE_POINTS else 1.0
+        if width != self._widths[number]:
+            self._widths[number] = width
+            self._dress_line(number)
         has_breaks = bool(np.isnan(line[1]).any())
         connect = "finite" if has_breaks else "all"
         self._curves[number].setData(x=line[0], y=line[1], connect=connect, skipFiniteCheck=not has_breaks)
@@ -183,11 +204,8 @@ def cosmetic_pen(color: Color, width: float = 1.0, *, dashed: bool = False) -> Q
     return pen
 
 
-def _grid_path(start: float, end: float, top: float, horizontal: Ticks, vertical: Ticks) -> QPainterPath:
+def _grid_path(start: float, end: float, vertical: Ticks) -> QPainterPath:
     path = QPainterPath()
-    for moment, _ in horizontal:
-        path.moveTo(moment, -_BELOW_ZERO * top)
-        path.lineTo(moment, top)
     for value, _ in vertical:
         path.moveTo(start, value)
         path.lineTo(end, value)

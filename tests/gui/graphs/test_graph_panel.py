@@ -117,18 +117,49 @@ def test_the_span_is_chosen_once_for_all_panels(qtbot: QtBot, bridge: Bridge, se
     assert other.span_seconds == 600.0
 
 
-def test_the_pointer_reads_every_chart_of_the_panel_at_one_moment(
-    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
-) -> None:
+def test_a_small_graph_opens_large_and_stays_so_for_the_next_object(qtbot, bridge, session) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(1)))
+    play(bridge, session, seconds(3))
+    panel.refresh_if_seen()
+    cards = panel.charts.cards
+    assert [card.title for card in cards.values()] == ["Processor", "Memory", "Network"]
+    assert cards[panel.memory].figure == "10 GB of 32 GB"
+    qtbot.keyClick(cards[panel.memory], Qt.Key.Key_Return)
+    assert [chart for chart in cards if chart.isVisible()] == [panel.memory]
+    assert [card for card in cards.values() if card.isChecked()] == [cards[panel.memory]]
+    other = shown(qtbot, VmPanel(bridge, VmId(0)))
+    assert other.memory.isVisible()
+    assert other.memory.canvas.height() >= 200
+
+
+def test_a_chart_that_is_left_out_gives_way_to_the_first(qtbot, bridge) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(1)))
+    panel.charts.choose(panel.network)
+    panel.charts.offer(panel.network, is_offered=False)
+    assert panel.cpu.isVisible()
+    assert not panel.charts.cards[panel.network].isVisible()
+
+
+def test_the_time_axis_counts_from_now_as_in_the_dialogs(qtbot, bridge, session) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    play(bridge, session, seconds(100))
+    panel.refresh_if_seen()
+    labels = [label for _, label in panel.cpu._plot._below._ticks]
+    assert (labels[0], labels[-1]) == ("-1 min", "now")
+
+
+def test_the_pointer_reads_the_values_of_a_moment(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
     play(bridge, session, seconds(60))
     panel.refresh()
-    cpu, _, network = panel.findChildren(Chart)
+    network = panel.network
+    panel.charts.choose(network)
+    qtbot.waitUntil(lambda: network.is_open)
     newest = dict(network.legend.figures())
-    point_into(cpu, 0.4)
+    point_into(network, 0.4)
     assert network.legend.figures() != newest
     assert network.accessibleDescription().startswith("At 00:00:")
-    viewport = cpu._plot.canvas
+    viewport = network._plot.canvas
     QApplication.sendEvent(viewport, QEvent(QEvent.Type.Leave))
     assert network.legend.figures() == newest
 
@@ -170,7 +201,7 @@ def test_the_colours_follow_the_scheme(
     theme = Theme(qapp)
     try:
         theme.apply("dark")
-        qtbot.waitUntil(lambda: corner_of(panel) == DARK.base)
+        qtbot.waitUntil(lambda: corner_of(panel) == DARK.window)
         theme.apply("light")
         qtbot.waitUntil(lambda: corner_of(panel) == LIGHT.base)
     finally:

@@ -15,6 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
+from hvgui.gui.cards.panels import Panel
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
@@ -73,7 +74,10 @@ class SnapshotsTab(QWidget):
             part.setMinimumHeight(_MIN_PART)
             self.parts.addWidget(part)
             self.parts.setStretchFactor(index, 1)
-        self.setLayout(vbox(row, self.empty, (self.parts, 1), spring(0), margins=(8, 6, 8, 6), spacing=4))
+        self.empty.setAlignment(Qt.AlignmentFlag.AlignCenter)
+        panel = Panel(self)
+        panel.setLayout(vbox(row, (self.empty, 1), (self.parts, 1), margins=8, spacing=6))
+        self.setLayout(vbox(panel, margins=(16, 0, 16, 12)))
 
     def _slot_for(self, action_id: str) -> Callable[[], None]:
         return lambda: self._request_action(action_id)
