@@ -2,6 +2,7 @@
 
 The targets are the page within 1 s and its options within 10 s for 200 VMs, in processor time.
 `--clusters` adds the promised VMs to generated clusters and fails each node.
+`speed.py capacity` compares the whole command `hvgui capacity` with that of an earlier commit.
 """
 
 from __future__ import annotations

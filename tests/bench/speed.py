@@ -30,7 +30,7 @@ TOP = Path(__file__).resolve().parents[2]
 PAGE = TOP / "resources" / "guide" / "8-reference" / "19-speed.md"
 BASELINE, STORM_BASELINE, COPY_BASELINE = "6c2ffbc3", "8b4551a", "e82f3c26"
 FORECAST_BASELINE, PLAN_BASELINE = "157cda7a", "26ffb06e"
-IMPORT_BASELINE = FRAME_BASELINE = "3950d9751"
+IMPORT_BASELINE = FRAME_BASELINE = CAPACITY_BASELINE = "3950d9751"
 """The commits that the aims refer to."""
 NO_SLOWER = 0.95
 """The aim of work that only has to keep its speed."""
@@ -89,6 +89,7 @@ def table_rows(size: str) -> dict[str, Row]:
     small_failure, large_failure = ("site_failure", *small_site), ("site_failure", *large_site)
     start, clicks = ("start", pick(2, 1, 1)), ("clicks", large, *pick((), ("choose",), ()))
     frames = pick(100, 30, 2)
+    capacity = ("capacity_command", pick("medium-business-3", "small-business", "small-business"))
     return {
         "day": Row([Line(f"{day:g} h of `{name}`, {vms} VMs", ("sample_hours", name, day)) for name, vms in samples]),
         "figures": Row(
@@ -112,6 +113,14 @@ def table_rows(size: str) -> dict[str, Row]:
             [Line("Whole maintenance plan, 80 VMs", ("whole_plan", *planned), times_as_fast=3)],
             turns=1,
             baseline=PLAN_BASELINE,
+        ),
+        "capacity": Row(
+            [
+                Line(f"`hvgui capacity {capacity[1]}`", capacity, times_as_fast=1.34),
+                Line("The same (elapsed)", capacity, "elapsed", times_as_fast=1.34),
+            ],
+            turns=2,
+            baseline=CAPACITY_BASELINE,
         ),
         "storm": Row(
             [

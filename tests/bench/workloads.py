@@ -11,12 +11,14 @@ from __future__ import annotations
 
 import cProfile
 import gc
+import io
 import json
 import sys
 import tempfile
 import time
 import warnings
 from collections.abc import Callable, Iterator
+from contextlib import redirect_stdout
 from pathlib import Path
 from typing import Any
 
@@ -81,6 +83,24 @@ def whole_plan(cluster: str | int, runs: int) -> Work:
         forecast = plan_maintenance(world, runs=runs)
         assert forecast.is_complete and forecast.runs == runs, forecast.verdict
         return {"note": f"{runs} seeds"}
+
+    return work
+
+
+def capacity_command(name: str) -> Work:
+    """Run `hvgui capacity` on a sample, with its imports and the building of its lab."""
+
+    def work() -> Figures:
+        began = time.perf_counter()
+        from hvgui.cli import main as run_command
+
+        with redirect_stdout(io.StringIO()) as printed:
+            code = run_command(["capacity", name, "--json"])
+        elapsed_seconds = time.perf_counter() - began
+        assert code == 0, f"exit code {code}"
+        options = json.loads(printed.getvalue())["options"]
+        nights = sum(option["patch_night_seconds"] is not None for option in options)
+        return {"elapsed": elapsed_seconds, "note": f"{nights} nights"}
 
     return work
 
@@ -319,6 +339,7 @@ ENGINE_WORKLOADS = {
         figures,
         rolling_maintenance,
         whole_plan,
+        capacity_command,
         storm,
         site_failure,
         repair,

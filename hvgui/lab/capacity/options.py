@@ -36,7 +36,7 @@ from hvgui.lab.capacity.report import (
 from hvgui.lab.capacity.resources import ResourceFinder, first_to_run_out, today_in
 from hvgui.lab.capacity.right_sizing import right_sizing
 from hvgui.lab.forecasts.stage_end import LONGEST_STAGE_NS, is_stage_over
-from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
+from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, steps_of_patch_night
 from hvgui.requests.capacity_options import (
     CapacityOption,
     DrivesOption,
@@ -112,8 +112,11 @@ def capacity_options(
     def pause() -> None:
         on_progress(_SHARE_OF_ROWS + (1 - _SHARE_OF_ROWS) * len(done) / len(rows))
 
+    # All options go through the same day before their nights.
+    start = world.fork()
+    start.expect_many_copies()
     for row in rows:
-        done.append(with_patch_night(world, row, pause))  # noqa: PERF401  the progress counts them
+        done.append(with_patch_night(start, row, pause))  # noqa: PERF401  the progress counts them
     return tuple(done)
 
 
@@ -145,12 +148,12 @@ def with_patch_night(world: World, row: CapacityOption, pause: Callable[[], None
     row = replace(row, is_night_pending=False)
     changed = _without_random_failures(world)
     refused = apply_stages(changed, row.stages, pause)
-    tried = None if refused else patch_night(changed, lambda _: pause())
-    if tried is None:
+    night = None if refused else steps_of_patch_night(changed, pause)
+    if night is None:
         return replace(row, notes=(*row.notes, _NO_NIGHT))
-    if tried.night.stopped:
-        return replace(row, notes=(*row.notes, f"A patch night stops. {tried.night.stopped}"))
-    return replace(row, night_seconds=tried.night.seconds, is_night_assumed=are_times_assumed(world.cluster))
+    if night.stopped:
+        return replace(row, notes=(*row.notes, f"A patch night stops. {night.stopped}"))
+    return replace(row, night_seconds=night.seconds, is_night_assumed=are_times_assumed(world.cluster))
 
 
 def _awaiting_night(row: CapacityOption, changed: World | None) -> CapacityOption:

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, worst_first
+from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, worst_first
 from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.choices import PlanError, filled_in, window_of
-from hvgui.lab.maintenance.night import Tried, run_night, world_at_start
+from hvgui.lab.maintenance.night import Tried, run_night, steps_of_night, world_at_start
 from hvgui.lab.maintenance.risks import risk_findings, risks_of
+from hvgui.lab.what_if.trial import Pause
 
 MAX_VMS_OF_NIGHT = 600
 """A patch night moves every VM twice. With more VMs, that is left to Plan maintenance."""
@@ -45,13 +46,7 @@ class _StepBudget:
 def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | None:
     """Return the night with the usual choices. None: it can't be planned now, or takes too long to simulate."""
     try:
-        choices = filled_in(world.cluster, world.now_ns)
-        try:
-            start = world_at_start(world, window_of(choices)[0], _StepBudget(_STEPS_TO_EVENING, on_nodes_done).take)
-        except _TooLongError:
-            # Something is going on in every second until the evening.
-            start = world
-            choices = filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))
+        start, choices = _usual_start(world, on_nodes_done)
         steps = _StepBudget(_STEPS_OF_NIGHT, on_nodes_done)
         night = run_night(start, choices, steps.take, on_step=steps.count_nodes)
         findings = night.findings
@@ -63,3 +58,24 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
     except (PlanError, _TooLongError):
         return None
     return Tried(night.night, findings)
+
+
+def steps_of_patch_night(world: World, pause: Pause) -> Night | None:
+    """Return only the steps of the night of `patch_night`. Its findings and risks would take three times as long."""
+    try:
+        start, choices = _usual_start(world, lambda _: pause())
+        steps = _StepBudget(_STEPS_OF_NIGHT, lambda _: pause())
+        return steps_of_night(start, choices, steps.take)
+    except (PlanError, _TooLongError):
+        return None
+
+
+def _usual_start(world: World, on_nodes_done: Callable[[int], None]) -> tuple[World, MaintenanceChoices]:
+    """Return the world at the start of the usual window, and the choices for that. Raises PlanError."""
+    choices = filled_in(world.cluster, world.now_ns)
+    steps = _StepBudget(_STEPS_TO_EVENING, on_nodes_done)
+    try:
+        return world_at_start(world, window_of(choices)[0], steps.take), choices
+    except _TooLongError:
+        # Something is going on in every second until the evening.
+        return world, filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))
