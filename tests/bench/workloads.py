@@ -13,6 +13,7 @@ import cProfile
 import gc
 import io
 import json
+import multiprocessing
 import sys
 import tempfile
 import time
@@ -22,7 +23,7 @@ from contextlib import redirect_stdout
 from pathlib import Path
 from typing import Any
 
-from measuring import say
+from measuring import say, sized
 from plain_inventory import plain_inventory
 
 Figures = dict[str, Any]
@@ -351,6 +352,9 @@ ENGINE_WORKLOADS = {
     )
 }
 """Each builds its lab, which isn't measured, and returns the work."""
+SHORT_WORKLOADS = ("imported_forecasts",)
+"""Their labs take ten times as long to build as the work takes, and one measurement varies by a third."""
+_COPIES = 9
 WINDOW_WORKLOADS = {one.__name__: one for one in (start, skip_ahead, first_forecasts, job_frames, clicks)}
 """Each measures itself."""
 
@@ -418,6 +422,24 @@ def measure(work: Work, *, counts_calls: bool = False) -> Figures:
     return found | {"value": time.process_time() - began}
 
 
+def measure_in_copies(work: Work) -> Figures:
+    """Do the work in several copies of this process, and return the figures of the quickest.
+
+    Each copy does it for the first time, with the same cold caches. Windows can't copy a process, and measures once.
+    """
+    if "fork" not in multiprocessing.get_all_start_methods():
+        return measure(work)
+    context = multiprocessing.get_context("fork")
+    results = context.SimpleQueue()
+    for _ in range(sized(_COPIES, 1)):
+        copy = context.Process(target=lambda: results.put(measure(work)))
+        copy.start()
+        copy.join()
+        if copy.exitcode:
+            raise SystemExit("The work failed in a copy of the process.")
+    return min((results.get() for _ in range(sized(_COPIES, 1))), key=lambda found: found["value"])
+
+
 def main(folder: str, *words: str) -> None:
     """Measure one workload, and print its figures."""
     source = Path(folder).resolve()
@@ -431,6 +453,8 @@ def main(folder: str, *words: str) -> None:
     arguments = [json.loads(text) if text[0].isdigit() else text for text in texts]
     if name in WINDOW_WORKLOADS:
         found = WINDOW_WORKLOADS[name](source, *arguments)
+    elif name in SHORT_WORKLOADS and "--calls" not in words:
+        found = measure_in_copies(ENGINE_WORKLOADS[name](*arguments))
     else:
         found = measure(ENGINE_WORKLOADS[name](*arguments), counts_calls="--calls" in words)
     say(json.dumps(found))
