@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import cProfile
 import importlib
+import json
 import runpy
 import shutil
 import subprocess
 from pathlib import Path
-from types import ModuleType
+from types import CodeType, ModuleType
+from typing import Any
 
 import pytest
+
+from hvgui import Lab
 
 BENCH = Path(__file__).resolve().parent
 RUN_ELSEWHERE = {"kills.py", "mutated_labs.py", "mutants.py"}
@@ -38,6 +43,43 @@ def test_every_workload_of_the_engine_does_work(speed: ModuleType) -> None:
     for name, *arguments in jobs:
         if name in workloads.ENGINE_WORKLOADS:
             assert workloads.measure(workloads.ENGINE_WORKLOADS[name](*arguments), counts_calls=True)["value"] > 100
+
+
+def calls_about_knowledge(inventory: dict[str, Any], folder: Path) -> int:
+    """Count the calls of the rules on what is known, in the first forecasts of a migration and a drain."""
+    path = folder / "inventory.json"
+    path.write_text(json.dumps(inventory), encoding="utf-8")
+    lab = Lab.inventory(path)
+    with cProfile.Profile() as profile:
+        assert lab.forecast("live-migrate", vm="VM0000", to="HV02").result == "succeeded"
+        assert lab.forecast("drain-node", node="HV00").result == "succeeded"
+    functions = [entry for entry in profile.getstats() if isinstance(entry.code, CodeType)]
+    named = [entry for entry in functions if not entry.code.co_name.startswith("<")]
+    return sum(entry.callcount for entry in named if Path(entry.code.co_filename).parent.name == "knowledge")
+
+
+@pytest.mark.thorough
+@pytest.mark.usefixtures("speed")
+@pytest.mark.parametrize("is_half_read", [False, True])
+def test_forecasts_do_not_ask_what_is_known_of_each_bystander(tmp_path: Path, is_half_read: bool) -> None:
+    """Each of the two forecasts may compare a VM's load with the imported one. `source_of` takes ten calls."""
+    plain_inventory = importlib.import_module("plain_inventory").plain_inventory
+    small, large = (plain_inventory(4, vms, is_half_read=is_half_read) for vms in (16, 216))
+    # The added VMs are on a node that has answered, and that isn't drained.
+    bystanders = {vm["Name"] for vm in large["vms"][16:] if vm["ComputerName"] == "HV03"}
+    for section, key in (("vms", "Name"), ("groups", "Name"), ("resources", "OwnerGroup")):
+        large[section] = small[section] + [entry for entry in large[section] if entry[key] in bystanders]
+    added_calls = calls_about_knowledge(large, tmp_path) - calls_about_knowledge(small, tmp_path)
+    assert added_calls <= 4 * len(bystanders)
+
+
+@pytest.mark.thorough
+def test_short_work_is_measured_in_copies_that_each_do_it_once(speed: ModuleType) -> None:
+    code = (
+        "import workloads; done = []; "
+        "print(workloads.measure_in_copies(lambda: done.append(1) or {'count': len(done)})['count'])"
+    )
+    assert speed._python(BENCH, "-c", code).strip() == "1"
 
 
 def test_sources_take_turns(speed: ModuleType) -> None:

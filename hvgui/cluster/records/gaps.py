@@ -48,6 +48,8 @@ _QUESTION_CLAUSES = {
 class Topic(enum.Enum):
     """A kind of fact that an inventory can lack."""
 
+    __hash__ = object.__hash__  # Each check looks up dozens, and that of enums is written in Python.
+
     NODE = "node"
     """All that only the node itself can tell: it didn't answer."""
     NODES = "nodes"

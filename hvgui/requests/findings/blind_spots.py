@@ -140,9 +140,10 @@ def _numa(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
 
 def _configuration_version(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     releases = [release_of(cluster, node) for node in effect.nodes]
+    owners = {vm.owner: release_of(cluster, vm.owner) for vm in effect.vms}
+    with_other_release = {owner for owner, own in owners.items() if any(release != own for release in releases)}
     for vm in effect.vms:
-        is_other_release = any(release != release_of(cluster, vm.owner) for release in releases)
-        if is_other_release and not source_of(cluster, OptionalSetting.VERSION, vm).is_known:
+        if vm.owner in with_other_release and not source_of(cluster, OptionalSetting.VERSION, vm).is_known:
             why = f"The configuration version of {vm.name} is taken to be that of the cluster."
             yield JobBlindSpot(("vm-version",), "configuration versions", why, is_unread=True)
             return

@@ -17,7 +17,7 @@ from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement, most_serious_first
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import FailureVerdict
-from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.facts import vms_by_source
 from hvgui.cluster.rules.knowledge.gaps import QUESTIONS, doubts, gap_clause, gap_phrase, open_gaps
 from hvgui.cluster.rules.knowledge.volume_facts import has_estimated_use
 from hvgui.cluster.rules.quorum import (
@@ -146,7 +146,8 @@ def _assumed_for_failures(cluster: Cluster) -> Iterator[str]:
         yield "a failure comes in the busiest hour of a usual week"
         if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
             yield "guests with Dynamic Memory then give up their buffer, which they don't for a drain"
-    if unread := [vm for vm in without_peak if source_of(cluster, Input.CPU_LOAD, cluster.vms[vm]).is_stand_in]:
+    by_source = vms_by_source(cluster, Input.CPU_LOAD, without_peak)
+    if unread := [vm for source, vms in by_source.items() if source.is_stand_in for vm in vms]:
         yield f"the load of {vm_names(cluster, unread)} is a typical one, because it wasn't read"
     if without_peak:
         yield f"the load of {vm_names(cluster, without_peak)} has no peak, because it wasn't measured for a day"

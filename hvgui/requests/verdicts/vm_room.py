@@ -33,14 +33,13 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.fault_domains import has_witness, nodes_in, places, sans_in
-from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.facts import source_of, vms_by_source
 from hvgui.cluster.rules.knowledge.figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
-from hvgui.cluster.rules.knowledge.sources import origin_of
 from hvgui.cluster.rules.knowledge.volume_facts import has_estimated_use
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.rules.volume_space import FULL
@@ -621,8 +620,8 @@ def _is_online(cluster: Cluster, volume: Volume) -> bool:
 
 def load_doubt(cluster: Cluster) -> str:
     """Return a clause on the VMs whose peak isn't known, if there are any."""
-    origins = (origin_of(cluster, Input.CPU_LOAD, cluster.vms[vm]) for vm in without_week(cluster))
-    count = sum(origin is None or origin.source is not Source.ENTERED for origin in origins)
+    by_source = vms_by_source(cluster, Input.CPU_LOAD, without_week(cluster))
+    count = sum(len(vms) for source, vms in by_source.items() if source is not Source.ENTERED)
     if count:
         return f"the peak processor load of {count:,} {'VM' if count == 1 else 'VMs'} wasn't measured"
     return ""

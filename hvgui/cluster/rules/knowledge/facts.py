@@ -25,15 +25,24 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.details import detail_source, disk_size_source
 from hvgui.cluster.rules.knowledge.gap_index import open_gap_of, topic_source
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS
-from hvgui.cluster.rules.knowledge.sources import Subject, has_input, imported_origin_and_value, origin_of
+from hvgui.cluster.rules.knowledge.sources import (
+    Subject,
+    has_input,
+    imported_origin_and_value,
+    origin_of,
+    unchanged_vms,
+)
 from hvgui.cluster.rules.knowledge.unread_settings import TOPIC_OF_SETTING, setting_source
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.ids import VmId
 
 Fact = Topic | Input | OptionalSetting | RecordFact
 _COPIED_BY_CLONES = (
     *(Input.VM_MEMORY, Input.VM_PROCESSORS),
     *(Input.CPU_LOAD, Input.MEMORY_DEMAND, Input.DISK_LOAD, Input.NETWORK_LOAD, Input.MEMORY_WRITES),
 )
+_CARRIED_BY_VMS = (Input.VM_MEMORY, Input.DISK_SIZES)
+"""A flag on the VM or its disks comes before the origin of these inputs."""
 
 
 def source_of(cluster: Cluster, fact: Fact, record: object = None) -> Source:
@@ -52,6 +61,19 @@ def source_of(cluster: Cluster, fact: Fact, record: object = None) -> Source:
     if isinstance(fact, OptionalSetting):
         return setting_source(cluster, fact, record)
     return topic_source(cluster, fact, record)
+
+
+def vms_by_source(cluster: Cluster, what: Input, vms: Iterable[VmId]) -> dict[Source, list[VmId]]:
+    """Return some VMs, grouped by `source_of` one of their inputs. It's several times as quick as asking for each."""
+    groups: dict[Source, list[VmId]] = {source: [] for source in Source}
+    remaining = set(vms)
+    if what not in _CARRIED_BY_VMS:
+        for source, unchanged in unchanged_vms(cluster, what, remaining):
+            groups[source] += unchanged
+            remaining.difference_update(unchanged)
+    for vm in sorted(remaining):
+        groups[source_of(cluster, what, cluster.vms[vm])].append(vm)
+    return groups
 
 
 def gap_of(cluster: Cluster, fact: Fact, record: object = None) -> FactGap | None:

@@ -36,6 +36,8 @@ _SOURCE_OF_CAUSE = {
     GapCause.NOT_ASKED: Source.NOT_ASKED,
 }
 _WORST_FIRST = (Source.FAILED, Source.UNANSWERED, Source.NOT_ASKED)
+_WIDER = frozenset((Topic.SETUP, Topic.VOLUMES, Topic.NETWORKS, Topic.NODE, Topic.VM_DISKS))
+"""The topics whose gaps can stand for others: see `_stands_for`."""
 _NOT_COPIED_BY_CLONES = (
     *(Topic.VM_STATES, Topic.VM_CONDITIONS, Topic.VM_OPERATIONS, Topic.GUEST_HEARTBEATS, Topic.LOADS),
     *(Topic.ROLES, Topic.ROLE_STATES, Topic.VM_FOLDERS, Topic.CHECKPOINTS, Topic.BACKUPS, Topic.REPLICATION),
@@ -73,7 +75,8 @@ class _GapIndex:
     def entries(self, topic: Topic) -> list[_IndexedGap]:
         """Return the gaps of a topic, and the wider ones that stand for it."""
         if topic not in self._by_topic:
-            self._by_topic[topic] = [entry for entry in self._entries if _stands_for(entry.gap, topic)]
+            related = (entry for entry in self._entries if entry.gap.topic is topic or entry.gap.topic in _WIDER)
+            self._by_topic[topic] = [entry for entry in related if _stands_for(entry.gap, topic)]
         return self._by_topic[topic]
 
 

@@ -304,16 +304,16 @@ def open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
     is_open_for = _IS_OPEN_FOR_VM.get(gap.topic)
     members = (cluster.nodes[node] for node in gap.nodes if node in cluster.nodes and cluster.nodes[node].is_member)
     nodes = tuple(node.id for node in members if not _is_entered_for(cluster, gap.topic, node))
-    vms = [cluster.vms[vm] for vm in gap.vms if vm in cluster.vms]
+    vms = tuple(filter(cluster.vms.__contains__, gap.vms))
     if is_open_for is not None:
-        vms = list(filter(is_open_for, vms))
+        vms = tuple(vm for vm in vms if is_open_for(cluster.vms[vm]))
     if entered_input is not None:
-        vms = [vm for vm in vms if not _is_entered(cluster, entered_input, vm)]
+        vms = tuple(vm for vm in vms if not _is_entered(cluster, entered_input, cluster.vms[vm]))
     present = (cluster.volumes[volume] for volume in gap.volumes if volume in cluster.volumes)
     volumes = tuple(volume.id for volume in present if not _is_entered(cluster, entered_input, volume))
     is_left = bool(nodes) if gap.nodes else bool(vms or volumes)
     if is_left:
-        return replace(gap, nodes=nodes, vms=tuple(vm.id for vm in vms), volumes=volumes)
+        return replace(gap, nodes=nodes, vms=vms, volumes=volumes)
     return None
 
 
@@ -450,5 +450,5 @@ def _is_of_table(cluster: Cluster, gap: FactGap) -> bool:
 def _names(cluster: Cluster, gap: FactGap) -> str:
     """Return the names of a gap's objects. The VMs beside a node are only those that it would have reported."""
     names = [cluster.nodes[node].name for node in gap.nodes if node in cluster.nodes]
-    names = names or [cluster.vms[vm].name for vm in gap.vms if vm in cluster.vms]
+    names = names or [vm.name for vm in map(cluster.vms.get, gap.vms) if vm is not None]
     return list_names(names or [cluster.volumes[volume].name for volume in gap.volumes if volume in cluster.volumes])

@@ -8,8 +8,8 @@ another number, the input was changed in the lab, and counts as entered. Begin w
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple, cast
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -17,7 +17,7 @@ from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input, InputSources, Origin, SharedOrigin, Source
 from hvgui.cluster.records.storage import San, Volume
-from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, Profile
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA, default_host_reserve_bytes
@@ -44,6 +44,8 @@ class _Figure(NamedTuple):
 
 
 def _usual_plus_busiest(curve: LoadCurve) -> float:
+    if curve.kind is CurveKind.CONSTANT:
+        return 2 * curve.level  # The same, but quicker. Most of thousands of imported loads are constant.
     return curve.usual + curve.busiest
 
 
@@ -117,6 +119,21 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
         return None
     is_usual = what is Input.MIGRATION_SPEED and PROFILES.get(cluster.profile.name) == cluster.profile
     return ASSUMED_MIGRATION_SPEED if is_usual else ENTERED
+
+
+def unchanged_vms(cluster: Cluster, what: Input, vms: Container[VmId]) -> Iterator[tuple[Source, list[VmId]]]:
+    """Yield those of some VMs whose input has exactly its imported value, by source. Clones are left out."""
+    value_of = _FIGURES[what].value
+    for shared in cluster.sources.origins:
+        if shared.input is not what:
+            continue
+        records = map(cluster.vms.get, cast("tuple[VmId, ...]", shared.subjects))
+        unchanged = [
+            vm.id
+            for vm, imported in zip(records, shared.values, strict=True)
+            if vm is not None and vm.id in vms and vm.cloned_from is None and value_of(vm) == imported
+        ]
+        yield shared.origin.source, unchanged
 
 
 def is_made_in_lab(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -13,7 +13,10 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Check, FactGap, GapCause, OptionalSetting, RecordFact, Topic
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.cluster.rules.knowledge.facts import Fact, gap_of, source_of
+from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.records.vms import UnreadMemory
+from hvgui.cluster.rules.knowledge.facts import Fact, gap_of, source_of, vms_by_source
+from hvgui.cluster.rules.knowledge.sources import inputs_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
@@ -90,6 +93,25 @@ def test_clone_lacks_what_its_original_lacks(tmp_path: Path, generalised: bool) 
         lab.run_until_idle()
     for fact in (Topic.DVD_DRIVES, Input.DISK_SIZES, Input.VM_PROCESSORS):
         assert [source.is_known for source in sources(lab, fact, "IDLE2", "WEB2")] == [False, True]
+
+
+def test_vms_by_source_agrees_with_source_of(tmp_path: Path) -> None:
+    inventory = full_inventory()
+    idle = vm_in(inventory, "IDLE")
+    del idle["HardDrives"][0]["Size"], idle["ProcessorCount"], idle["Processor"]["Count"]
+    lab = imported(inventory, tmp_path)
+    lab.ask("clone-vm", vm="IDLE", name="IDLE2", volume="Volume1")
+    lab.run_until_idle()
+    cluster = lab.world.cluster
+    web, big = (cluster.vms[lab.vms[name].id] for name in ("WEB", "BIG"))
+    cluster.put(replace(web, load=replace(web.load, cpu=LoadCurve(level=0.77)), unread_memory=UnreadMemory.TABLE))
+    cluster.remove_vm(big.id)
+    asked = list(cluster.vms)[1:]
+    for what in inputs_of(web):
+        found = [(vm, source) for source, vms in vms_by_source(cluster, what, asked).items() for vm in vms]
+        assert sorted(found) == [(vm, source_of(cluster, what, cluster.vms[vm])) for vm in sorted(asked)], what
+    assert vms_by_source(cluster, Input.CPU_LOAD, [web.id])[Source.ENTERED] == [web.id]
+    assert vms_by_source(cluster, Input.VM_MEMORY, [web.id])[Source.ASSUMED] == [web.id]
 
 
 def test_assumed_size_is_known_for_each_disk_until_it_is_expanded(tmp_path: Path) -> None:
