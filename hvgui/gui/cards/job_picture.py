@@ -40,7 +40,7 @@ class NodeMark:
     state: str
     tone: Tone
     """The color of the state and of the card's border."""
-    icon: str = "server-2"
+    icon: str = Kind.NODE.icon
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -9,6 +9,7 @@ from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.looks.look import Look
+from hvgui.gui.model.objects import Kind
 
 
 class VmTile(msgspec.Struct, frozen=True, gc=False):
@@ -52,7 +53,7 @@ class NodeCard(msgspec.Struct, frozen=True, gc=False):
     """The shade of each tile, stored separately because shades change every second. Missing ones are 0."""
     resting: tuple[VmTile, ...] = ()
     """VMs that use no memory. They are shown in a thin row below the others."""
-    icon: Drawing = ("server-2", Ink.MUTED)
+    icon: Drawing = (Kind.NODE.icon, Ink.MUTED)
     """That of its look. The default is for a server that is only planned."""
     state: str = ""
     """A few words for any state other than up."""
@@ -115,7 +116,7 @@ class VolumeCard(msgspec.Struct, frozen=True, gc=False):
     use_tone: Tone | None = None
     """Only if it's nearly full."""
     offer: DropOffer | None = None
-    icon: Drawing = ("stack-2", Ink.TEXT)
+    icon: Drawing = (Kind.VOLUME.icon, Ink.TEXT)
 
 
 class MigrationLine(msgspec.Struct, frozen=True, gc=False):

@@ -54,6 +54,30 @@ class Kind(enum.IntEnum):
     SEARCH = 31
     """A saved search."""
 
+    @property
+    def icon(self) -> str:
+        """The icon of this kind, wherever it appears. Only `look_of` may replace it, to show an object's state."""
+        return _ICONS[self]
+
+
+_ICONS = {
+    Kind.CLUSTER: "sitemap",
+    Kind.PLACE: "columns-3",
+    **dict.fromkeys((Kind.NODE, Kind.NODES), "server-2"),
+    **dict.fromkeys((Kind.VM, Kind.SERVICES), "device-desktop"),
+    **dict.fromkeys((Kind.VOLUME, Kind.VOLUMES), "stack-2"),
+    **dict.fromkeys((Kind.STORAGE, Kind.SAN, Kind.POOL), "database"),
+    **dict.fromkeys((Kind.LUN, Kind.DRIVE), "device-sd-card"),
+    **dict.fromkeys((Kind.DISK, Kind.FILE), "hard-disk"),
+    **dict.fromkeys((Kind.NETWORK, Kind.NETWORKS), "network"),
+    **dict.fromkeys((Kind.SWITCH, Kind.SWITCHES), "switch"),
+    Kind.LINK: "plug-connected",
+    Kind.EVENTS: "calendar-event",
+    Kind.TASK: "activity",
+    Kind.FOLDER: "folder",
+    Kind.SEARCH: "search",
+}
+
 
 class Ref(NamedTuple):
     """One object. `number` is 0 for groups in the tree, and packed by `link_ref` for links."""

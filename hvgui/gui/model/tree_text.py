@@ -116,15 +116,14 @@ def cell_icon(cluster_view: ClusterView, ref: Ref) -> Drawing:
         return look_of(cluster, ref).drawing
     match ref.kind:
         case Kind.FOLDER | Kind.SEARCH:
-            drawing = "folder" if ref.kind is Kind.FOLDER else "search"
-            return (drawing, vms_tint(cluster_view, ref))
+            return (ref.kind.icon, vms_tint(cluster_view, ref))
         case Kind.CLUSTER:
-            return ("sitemap", Ink.ACCENT if cluster_view.quorum_status.active else Rating.BAD)
+            return (ref.kind.icon, Ink.ACCENT if cluster_view.quorum_status.active else Rating.BAD)
         case Kind.PLACE:
             place = place_at(cluster, ref)
-            return ("columns-3", Ink.MUTED if place is None else place_tint(cluster, place))
+            return (ref.kind.icon, Ink.MUTED if place is None else place_tint(cluster, place))
         case _:
-            return (BRANCHES[ref.kind][1], branch_tint(cluster_view, ref.kind))
+            return (ref.kind.icon, branch_tint(cluster_view, ref.kind))
 
 
 def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, Tone | None] | None:

@@ -79,13 +79,13 @@ _VM_PAGES = (
         icon="cpu",
         group="Hardware",
     ),
-    ListedPage("memory", "Memory", page_class="vm_pages.memory_page:MemoryPage", icon="device-sd-card"),
+    ListedPage("memory", "Memory", page_class="vm_pages.memory_page:MemoryPage", icon="gauge"),
     ListedPage(
         "disks",
         "Controllers and disks",
         ("Add SCSI controller", "Remove the last SCSI controller"),
         page_class="vm_pages.disks_page:AttachedDisksPage",
-        icon="database",
+        icon=Kind.DISK.icon,
         is_for_several=False,
     ),
     ListedPage("dvd", "DVD drive", ("ISO",), page_class="vm_pages.boot_pages:DvdPage", icon="disc"),
@@ -94,7 +94,7 @@ _VM_PAGES = (
         "Network adapters",
         ("VLAN",),
         page_class="vm_pages.network_page:AdaptersPage",
-        icon="network",
+        icon=Kind.NETWORK.icon,
         is_for_several=False,
     ),
     ListedPage(
@@ -180,7 +180,7 @@ _NODE_PAGES = (
         "Memory",
         ("Change memory", "Correct memory", "host reserve"),
         page_class="node_pages.hardware_pages:NodeMemoryPage",
-        icon="device-sd-card",
+        icon="gauge",
         group="Hardware",
     ),
     ListedPage(
@@ -197,7 +197,7 @@ _NODE_PAGES = (
         "site",
         "Site and rack",
         page_class="node_pages.place_pages:SiteAndRackPage",
-        icon="sitemap",
+        icon=Kind.PLACE.icon,
         group="Cluster",
         needs=lambda release: release.failures.preferred_site,
     ),
@@ -257,7 +257,7 @@ _CLUSTER_PAGES = (
         "site",
         "Preferred site",
         page_class="cluster_pages.resiliency_pages:PreferredSitePage",
-        icon="sitemap",
+        icon=Kind.PLACE.icon,
         needs=lambda release: release.failures.preferred_site,
     ),
     ListedPage(
@@ -295,7 +295,7 @@ _VOLUME_PAGES = (
             "Move coordinator",
         ),
         page_class="storage_pages:VolumeAccessPage",
-        icon="database",
+        icon=Kind.VOLUME.icon,
     ),
     ListedPage(
         "file-system", "File system", ("ReFS", "NTFS"), page_class="storage_pages:FileSystemPage", icon="folder"
@@ -307,7 +307,7 @@ _LUN_PAGES = (
         "Owner and masking",
         ("Present to", "LUN masking", "Move this disk to another node"),
         page_class="storage_pages:LunPage",
-        icon="disc",
+        icon=Kind.LUN.icon,
     ),
 )
 _SAN_PAGES = (
@@ -316,7 +316,7 @@ _SAN_PAGES = (
         "Storage system",
         ("Set latency", "Connect over", "iSCSI", "Turn off persistent reservations", "Site and rack"),
         page_class="storage_pages:SanPage",
-        icon="database",
+        icon=Kind.SAN.icon,
     ),
     _STORAGE_PATHS,
 )
@@ -335,11 +335,11 @@ _NETWORK_PAGES = (
         "Links",
         ("Set speed of all links", "Set latency", "Set address", "bandwidth"),
         page_class="network_pages:LinksPage",
-        icon="plug-connected",
+        icon=Kind.LINK.icon,
     ),
-    ListedPage("role", "Role", page_class="network_pages:NetworkRolePage", icon="network"),
+    ListedPage("role", "Role", page_class="network_pages:NetworkRolePage", icon=Kind.NETWORK.icon),
 )
-_SWITCH_PAGES = (ListedPage("switch", "Virtual switch", page_class="network_pages:SwitchPage", icon="switch"),)
+_SWITCH_PAGES = (ListedPage("switch", "Virtual switch", page_class="network_pages:SwitchPage", icon=Kind.SWITCH.icon),)
 
 PAGES_OF_KIND: dict[Kind, tuple[ListedPage, ...]] = {
     Kind.VM: _VM_PAGES,

@@ -18,6 +18,7 @@ from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.nodes.night_comparison import LastNightComparison
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.graphs.history import last_migration
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.scheduling import Pacing, Slices
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.shell.menus.paged_commands import COMPARISONS
@@ -50,7 +51,7 @@ _ROWS = {
     "migration": _ListedComparison("transfer", "What clients notice", _VM_CAPTION),
     "releases": _ListedComparison("history", "One failure on each release", _NODE_CAPTION),
     "patch-night": _ListedComparison("tool", "The real night and its forecast", ""),
-    "csv": _ListedComparison("database", "Downtime of a migration", _VM_CAPTION),
+    "csv": _ListedComparison(Kind.VOLUME.icon, "Downtime of a migration", _VM_CAPTION),
     "slat": _ListedComparison("cpu", "Processor time and memory", _NODE_CAPTION),
     "enlightenment": _ListedComparison("plug-connected", "Speed of disks and network", _VM_CAPTION),
 }

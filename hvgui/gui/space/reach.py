@@ -72,7 +72,7 @@ class NodeReach:
     has_lost_path: bool = False
     bytes_per_second: float | None = None
     """None: it wasn't measured."""
-    drawing: Drawing = ("server-2", Ink.MUTED)
+    drawing: Drawing = (Kind.NODE.icon, Ink.MUTED)
     """A single node has its own look."""
 
 
@@ -87,7 +87,7 @@ class StorageReach:
     resiliency: str = ""
     copies: tuple[bool, ...] = ()
     """For each copy of a mirror, whether it is complete."""
-    drawing: Drawing = ("stack-2", Ink.ACCENT)
+    drawing: Drawing = (Kind.VOLUME.icon, Ink.ACCENT)
 
 
 def volume_reach(cluster: Cluster, volume: Volume, rates: Mapping[NodeId, float]) -> StorageReach:

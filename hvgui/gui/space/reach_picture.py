@@ -12,7 +12,7 @@ from hvgui.cluster.values.units import format_rate
 from hvgui.gui.cards.card_style import CENTER, LEFT, box, faded, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.model.objects import node_ref
+from hvgui.gui.model.objects import Kind, node_ref
 from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
@@ -183,7 +183,7 @@ class ReachPicture(PaintedChart):
         for is_complete in self.reach.copies:
             sign = pixmap("alert-triangle", Rating.WARNING, _ICON)
             if is_complete:
-                sign = pixmap("database", Rating.GOOD, _ICON)
+                sign = pixmap(Kind.POOL.icon, Rating.GOOD, _ICON)
             painter.drawPixmap(round(area.left()), round(area.center().y() - _ICON / 2), sign)
             area.setLeft(area.left() + _ICON)
         write(painter, area.adjusted(_GAP, 0, 0, 0), self.reach.resiliency, self.inks.small, self.inks.muted, LEFT)

@@ -55,7 +55,7 @@ FILE_TABLE = TableKind(
     id="detached disks",
     rows="Detached disks",
     columns=(
-        Column("name", "Name", lambda _, file: file.disk.name, 20, icon=lambda *_: ("device-floppy", Ink.MUTED)),
+        Column("name", "Name", lambda _, file: file.disk.name, 20, icon=lambda *_: (Kind.FILE.icon, Ink.MUTED)),
         Column("kind", "Type", lambda _, file: tr(capitalized(label(file.disk.kind)))),
         Number(
             "size",

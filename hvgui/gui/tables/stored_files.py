@@ -90,7 +90,7 @@ def table_for(kind: TableKind, cluster_view: ClusterView, parent: QObject | None
 
 def _icon(view: ClusterView, row: StoredFiles) -> Drawing:
     if row.vm is None:
-        return "device-floppy", Rating.WARNING
+        return Kind.FILE.icon, Rating.WARNING
     return look_of(view.cluster, vm_ref(row.vm.id)).drawing
 
 

@@ -33,9 +33,9 @@ class FaultGroup(enum.Enum):
     """A button of the form, with its text and its icon."""
 
     NODE = ("A node", "server-off")
-    PLACE = ("A site or rack", "sitemap")
-    NETWORK = ("Network: a link or a partition", "network")
-    STORAGE = ("Storage: a path, a LUN or a drive", "database")
+    PLACE = ("A site or rack", Kind.PLACE.icon)
+    NETWORK = ("Network: a link or a partition", Kind.NETWORK.icon)
+    STORAGE = ("Storage: a path, a LUN or a drive", Kind.STORAGE.icon)
     WITNESS = ("The witness", "scale")
     RANDOM = ("Anything, at random", "dice-5")
 

@@ -51,7 +51,7 @@ _MARKS = {
     faults.LINK: ("Loses a link", Rating.WARNING, "plug-off"),
     faults.HEARTBEATS: ("Loses heartbeats", Rating.WARNING, "heartbeat"),
     faults.PATH: ("Loses a path", Rating.WARNING, "plug-off"),
-    faults.DRIVE: ("Loses a drive", Rating.WARNING, "disc"),
+    faults.DRIVE: ("Loses a drive", Rating.WARNING, Kind.DRIVE.icon),
 }
 """For the nodes that a fault's subject is or belongs to."""
 

@@ -15,6 +15,7 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.gui.cards.panels import TOP, Panel
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.terms import clock_seconds, is_simulated
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.layout_items import add_layout
@@ -27,7 +28,7 @@ from hvgui.requests.health.report import HealthSince
 _DRAWINGS = {
     "vms": "circle-plus",
     "memory": "cpu",
-    "storage": "database",
+    "storage": Kind.STORAGE.icon,
     "updates": "download",
     "moves": "arrows-exchange",
     "other": "adjustments",

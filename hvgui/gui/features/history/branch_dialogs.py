@@ -22,6 +22,7 @@ from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.undo import branch_of
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -49,17 +50,21 @@ _TITLES = ("Branch", "Created from", "Saved until", "Commands", "")
 
 _MAX_ROWS = 2_000
 _ICONS = {
-    "vm": "device-desktop",
-    "node": "server-2",
-    "volume": "folders",
-    "network": "network",
-    "link": "plug-connected",
-    "storage path": "plug-connected",
-    "virtual switch": "network",
-    "cluster": "adjustments",
-    **dict.fromkeys(
-        ("storage system", "lun", "cluster disk", "pool", "drive", "local drive", "detached disk"), "database"
-    ),
+    "vm": Kind.VM.icon,
+    "node": Kind.NODE.icon,
+    "volume": Kind.VOLUME.icon,
+    "network": Kind.NETWORK.icon,
+    "link": Kind.LINK.icon,
+    "storage path": Kind.LINK.icon,
+    "virtual switch": Kind.SWITCH.icon,
+    "cluster": Kind.CLUSTER.icon,
+    "storage system": Kind.SAN.icon,
+    "lun": Kind.LUN.icon,
+    "cluster disk": Kind.LUN.icon,
+    "pool": Kind.POOL.icon,
+    "drive": Kind.DRIVE.icon,
+    "local drive": Kind.DRIVE.icon,
+    "detached disk": Kind.FILE.icon,
 }
 
 _MAX_NAME_LENGTH = 80

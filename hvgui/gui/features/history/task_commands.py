@@ -84,7 +84,7 @@ COMMANDS = (
         "Show virtual machine",
         TASK_MENU,
         TASK,
-        "device-desktop",
+        Kind.VM.icon,
         run=_show_vm,
         reason=_why_no_vm,
         changes=False,

@@ -37,7 +37,7 @@ from hvgui.gui.style.translate import tr
 _RADIUS = 5.0
 _TEXT_LEFT = 28
 _MACHINES = {
-    "storage": ("database", "Storage (iSCSI)"),
+    "storage": (Kind.SAN.icon, "Storage (iSCSI)"),
     "client": ("device-desktop", "Client"),
     "domain controller": ("server", "Domain controller"),
 }

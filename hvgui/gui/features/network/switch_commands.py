@@ -8,7 +8,7 @@ from hvgui.gui.commands.command import NETWORK_MENU, SWITCH, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import opens
 from hvgui.gui.commands.request_commands import no_lab
-from hvgui.gui.model.objects import Ref, record_of
+from hvgui.gui.model.objects import Kind, Ref, record_of
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.switches import RemoveSwitch
@@ -40,7 +40,7 @@ COMMANDS = (
         "switch.new",
         "New virtual switch...",
         NETWORK_MENU,
-        icon="switch",
+        icon=Kind.SWITCH.icon,
         run=opens("features.network.switch_dialogs:new_switch"),
         reason=no_lab,
         changes=True,

@@ -20,6 +20,7 @@ from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChan
 from hvgui.exchange.inventory.comparing.closed_gaps import ClosedGap
 from hvgui.exchange.inventory.comparing.summary import TOTALS_COLUMNS, findings_of
 from hvgui.gui.model.bridge import why_refused
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
@@ -223,7 +224,7 @@ class ReadingsPage(AnswerPage):
             row = QTreeWidgetItem([text_of(reading) for text_of in TOTALS_COLUMNS.values()])
             if reading.collected == readings.origin:
                 title = tr("{date} (this lab)", date=reading.name) if reading.collected else tr("This lab")
-                row.setIcon(0, icon("sitemap", Ink.ACCENT))
+                row.setIcon(0, icon(Kind.CLUSTER.icon, Ink.ACCENT))
                 row.setText(0, title)
                 row.setToolTip(0, tr("The lab was created from this reading."))
             else:

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from hvgui.gui.commands.command import FILE_MENU, Command
 from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.model.objects import Kind
 
 COMMANDS = (
     Command(
         "disk-file.edit",
         "Inspect or edit disk...",
         FILE_MENU,
-        icon="database",
+        icon=Kind.FILE.icon,
         run=opens("features.storage.vhd_dialogs:edit_disk_page", place=OpenMode.BESIDE),
         explanation="Checks a VHD or VHDX file, and compacts, converts, expands, merges or reconnects it.",
     ),

@@ -170,7 +170,7 @@ CONNECT_COMMANDS = (
         "Connect...",
         VM_MENU,
         VM,
-        "device-desktop",
+        Kind.VM.icon,
         run=calls("features.vms.vmconnect:start_vmconnect"),
         reason=_why_no_connection,
         not_applicable=_why_not_in_a_lab,

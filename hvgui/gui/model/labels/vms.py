@@ -37,15 +37,15 @@ if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
 
 BRANCHES = {
-    Kind.NODES: ("Nodes", "server-2"),
-    Kind.VOLUMES: ("Cluster Shared Volumes", "stack-2"),
-    Kind.STORAGE: ("Storage", "database"),
-    Kind.NETWORKS: ("Networks", "network"),
-    Kind.SWITCHES: ("Virtual switches", "switch"),
-    Kind.EVENTS: ("Cluster Events", "calendar-event"),
-    Kind.SERVICES: ("Virtual machines", "device-desktop"),
+    Kind.NODES: "Nodes",
+    Kind.VOLUMES: "Cluster Shared Volumes",
+    Kind.STORAGE: "Storage",
+    Kind.NETWORKS: "Networks",
+    Kind.SWITCHES: "Virtual switches",
+    Kind.EVENTS: "Cluster Events",
+    Kind.SERVICES: "Virtual machines",
 }
-"""The groups in the tree from the top, with their icons. The long list of VMs would push others out of view."""
+"""The groups in the tree from the top. The long list of VMs would push others out of view."""
 
 _STEP_SECONDS = 5
 
@@ -193,7 +193,7 @@ def ref_name(cluster: Cluster, ref: Ref) -> str:
     if ref.kind is Kind.CLUSTER:
         return cluster.name
     if ref.kind in BRANCHES:
-        return tr(BRANCHES[ref.kind][0])
+        return tr(BRANCHES[ref.kind])
     if ref.kind is Kind.PLACE:
         place = place_at(cluster, ref)
         return "" if place is None else place.name

@@ -11,6 +11,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import is_link_unread, lacking_nodes, partition_sides
 from hvgui.gui.model.looks.look import Look
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import counted, tr
 
 
@@ -19,17 +20,17 @@ def link_look(cluster: Cluster, link: Link) -> Look:
     if not link.up:
         return Look(tr("Down"), "plug-off", Rating.BAD)
     if is_link_unread(cluster, link):
-        return Look(tr("Unknown"), "plug-connected", Rating.UNKNOWN)
+        return Look(tr("Unknown"), Kind.LINK.icon, Rating.UNKNOWN)
     if link.heartbeat_loss:
         return Look(_loss_text(link.heartbeat_loss), "heartbeat", Rating.WARNING)
-    look = Look(tr("Up"), "plug-connected", Rating.GOOD)
+    look = Look(tr("Up"), Kind.LINK.icon, Rating.GOOD)
     return look.unless_assumed(source_of(cluster, Topic.NETWORK_STATES, link) is Source.FAILED)
 
 
 def network_look(cluster: Cluster, network: Network) -> Look:
     """Return a network's most serious problem, or that it's up."""
     state, rating = _network_state(cluster, network)
-    look = Look(state, "network", rating, is_quiet=True)
+    look = Look(state, Kind.NETWORK.icon, rating, is_quiet=True)
     return look.unless_assumed(source_of(cluster, Topic.NETWORK_STATES) is Source.FAILED)
 
 
@@ -38,8 +39,8 @@ def switch_look(cluster: Cluster, switch: VirtualSwitch) -> Look:
     node_count = len(cluster.nodes)
     if lacking := len(lacking_nodes(cluster, switch)):
         state = tr("On {count} of {every} nodes", count=node_count - lacking, every=node_count)
-        return Look(state, "switch", Rating.WARNING)
-    look = Look(tr("On all nodes"), "switch", Rating.GOOD, is_quiet=True)
+        return Look(state, Kind.SWITCH.icon, Rating.WARNING)
+    look = Look(tr("On all nodes"), Kind.SWITCH.icon, Rating.GOOD, is_quiet=True)
     return look.unless_assumed(source_of(cluster, Topic.SWITCHES) is Source.FAILED)
 
 

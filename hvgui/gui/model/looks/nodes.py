@@ -17,15 +17,16 @@ from hvgui.gui.model.labels.balancing import OVERLOADED_ICON, RESOURCES
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.nodes import is_joining
 from hvgui.gui.model.looks.look import Look
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import tr
 
 
 class _Condition(enum.Enum):
     """A node's state in words, its icon, its rating, and fewer words if there are any."""
 
-    UP = ("Up", "server-2", Rating.GOOD, "")
+    UP = ("Up", Kind.NODE.icon, Rating.GOOD, "")
     DOWN = ("Down", "server-off", Rating.BAD, "")
-    PAUSED = ("Paused", "server-2", Rating.WARNING, "")
+    PAUSED = ("Paused", Kind.NODE.icon, Rating.WARNING, "")
     JOINING = ("Joining", "server-bolt", Rating.IN_PROGRESS, "")
     OUTSIDE = ("Not in the cluster", "server", None, "")
     OUTSIDE_OFF = ("Not in the cluster, powered off", "server-off", None, "Not in the cluster")
@@ -34,7 +35,7 @@ class _Condition(enum.Enum):
     HUNG = ("Up, Cluster service not responding", "hand-stop", Rating.BAD, "Not responding")
     DRAINING = ("Draining", "stairs-down", Rating.WARNING, "")
     DRAINING_TO_SAVE = ("Draining, then power optimization turns it off", "stairs-down", Rating.WARNING, "Draining")
-    DRAINED = ("Paused, drained", "server-2", Rating.WARNING, "Drained")
+    DRAINED = ("Paused, drained", Kind.NODE.icon, Rating.WARNING, "Drained")
     STUCK = ("Paused, some VMs couldn't be moved", "stairs-down", Rating.BAD, "Drain failed")
     SAVING = ("Turned off by power optimization", "leaf", None, "Power saving")
     STOPPED = ("Down, Cluster service stopped", "power", Rating.WARNING, "Service stopped")

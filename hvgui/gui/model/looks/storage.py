@@ -22,6 +22,7 @@ from hvgui.gui.model.labels.pool_states import HEALTH_TEXTS, health_text, missin
 from hvgui.gui.model.labels.storage import disk_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.look import Look
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.verdicts.storage_statements import fullness
@@ -49,22 +50,22 @@ def volume_look(cluster: Cluster, volume: Volume) -> Look:
 
 def lun_look(cluster: Cluster, lun: Lun) -> Look:
     """Return whether a LUN is online."""
-    look = _look("device-sd-card", _lun_state(cluster, lun)).unless_unanswered(is_unanswered(cluster))
+    look = _look(Kind.LUN.icon, _lun_state(cluster, lun)).unless_unanswered(is_unanswered(cluster))
     return look.unless_assumed(_is_lun_state_assumed(cluster, lun))
 
 
 def san_look(san: San) -> Look:
     """Return whether a SAN works."""
     if not san.up:
-        return _look("database", (tr("Failed"), Rating.BAD))
+        return _look(Kind.SAN.icon, (tr("Failed"), Rating.BAD))
     if not is_simulated():
-        return _look("database", (tr("Only known through its LUNs"), Rating.UNKNOWN))
-    return _look("database", (tr("Up"), Rating.GOOD))
+        return _look(Kind.SAN.icon, (tr("Only known through its LUNs"), Rating.UNKNOWN))
+    return _look(Kind.SAN.icon, (tr("Up"), Rating.GOOD))
 
 
 def pool_look(cluster: Cluster) -> Look:
     """Return the state of the whole pool. It's degraded without a drive even if it has no volume."""
-    return cached(cluster, pool_look, lambda: _unless_pool_is_unread(cluster, _look("database", _pool_state(cluster))))
+    return cached(cluster, pool_look, partial(_find_pool_look, cluster))
 
 
 def drive_look(cluster: Cluster, drive: DriveKey) -> Look:
@@ -76,7 +77,7 @@ def disk_look(cluster: Cluster, vm: VmId, slot: Slot) -> Look:
     """Return how a VM accesses one of its disks."""
     record = cluster.vms[vm]
     disk = {disk.slot: disk for disk in record.disks}[slot]
-    return _look("device-floppy", disk_text(cluster, record.owner, disk))
+    return _look(Kind.DISK.icon, disk_text(cluster, record.owner, disk))
 
 
 def _look(icon: str, state: _State) -> Look:
@@ -84,8 +85,12 @@ def _look(icon: str, state: _State) -> Look:
     return Look(text, icon, rating, is_quiet=True)
 
 
+def _find_pool_look(cluster: Cluster) -> Look:
+    return _unless_pool_is_unread(cluster, _look(Kind.POOL.icon, _pool_state(cluster)))
+
+
 def _find_volume_look(cluster: Cluster, volume: Volume) -> Look:
-    look = _look("stack-2", _volume_state(cluster, volume))
+    look = _look(Kind.VOLUME.icon, _volume_state(cluster, volume))
     look = look.unless_unanswered(not is_simulated() and is_volume_state_unread(cluster, volume.id))
     if cluster.pool.volume(volume.lun) is not None:
         look = _unless_pool_is_unread(cluster, look)
@@ -162,7 +167,7 @@ def _find_drive_looks(cluster: Cluster) -> dict[DriveKey, Look]:
         return tr("OK"), Rating.GOOD
 
     states = {drive.key: state_of(drive) for drive in pool.drives}
-    looks = {state: _unless_pool_is_unread(cluster, _look("device-sd-card", state)) for state in set(states.values())}
+    looks = {state: _unless_pool_is_unread(cluster, _look(Kind.DRIVE.icon, state)) for state in set(states.values())}
     return {drive: looks[state] for drive, state in states.items()}
 
 

@@ -70,7 +70,7 @@ _VM: Layout = (
     "vm.snapshot",
     _submenu(
         "Storage",
-        "database",
+        Kind.STORAGE.icon,
         *("vm.move-storage", "vm.expand-disk", "vm.disk-management", LINE),
         *("vm.revert", "vm.merge-snapshots", LINE, "vm.export"),
     ),
@@ -86,7 +86,7 @@ _NODE: Layout = (
     _simulate(*_FAILURE, LINE, "cluster.compare"),
     _submenu(
         "Cluster service",
-        "server-2",
+        Kind.NODE.icon,
         *("node.stop-service", FirstOf(("node.pause", "node.drain")), "node.shut-down", LINE),
         *("node.force-quorum", "node.clear-quarantine"),
     ),
@@ -173,7 +173,7 @@ MENU_BAR: dict[str, Layout] = {
             LINE,
         ),
         *("file.save-as", "file.save-runbook", LINE),
-        _submenu("Virtual disk files", "database", "disk-file.edit", "disk-file.new"),
+        _submenu("Virtual disk files", Kind.FILE.icon, "disk-file.edit", "disk-file.new"),
         *(LINE, "file.close", "file.quit"),
     ),
     command.EDIT_MENU: (
@@ -185,20 +185,20 @@ MENU_BAR: dict[str, Layout] = {
         _submenu("Text size", "closer", "view.larger-text", "view.smaller-text", "view.normal-text"),
         *("view.panes", "view.tasks", "view.next-pane", "view.previous-pane", "view.reset", LINE),
         *("view.sort", "view.export-list", LINE, "view.expand", "view.collapse"),
-        _submenu("Folders and searches", "folder", *_FOLDERS),
+        _submenu("Folders and searches", Kind.FOLDER.icon, *_FOLDERS),
     ),
     command.VM_MENU: (*_VM, LINE, "new-vm.create"),
     command.CLUSTER_MENU: _CLUSTER,
-    command.NODE_MENU: (*_NODE, LINE, _submenu("Site or rack", "sitemap", *_PLACE)),
+    command.NODE_MENU: (*_NODE, LINE, _submenu("Site or rack", Kind.PLACE.icon, *_PLACE)),
     command.STORAGE_MENU: (
         *(*_NEW_STORAGE, "lun.create", LINE, "volume.move-off", "volume.remove", "volume.settings", LINE),
-        _submenu("Pool", "database", "pool.add-drives", *_DRIVE, LINE, "pool.settings"),
-        _submenu("LUN", "disc", *_LUN[1:]),
-        _submenu("Storage system", "database", *_SAN),
+        _submenu("Pool", Kind.POOL.icon, "pool.add-drives", *_DRIVE, LINE, "pool.settings"),
+        _submenu("LUN", Kind.LUN.icon, *_LUN[1:]),
+        _submenu("Storage system", Kind.SAN.icon, *_SAN),
     ),
     command.NETWORK_MENU: (
         *(*_FAILURE, LINE),
-        *(_submenu("Virtual switch", "switch", *_SWITCH), LINE, "network.settings"),
+        *(_submenu("Virtual switch", Kind.SWITCH.icon, *_SWITCH), LINE, "network.settings"),
     ),
     command.TIME_MENU: (
         *("time.play", "time.step", "time.skip", LINE, "time.faster", "time.slower", LINE),

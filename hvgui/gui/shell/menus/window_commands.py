@@ -17,6 +17,7 @@ from hvgui.gui.commands.command import (
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, calls, import_named, opens
 from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.shell.menus.window_access import main_window_of, services_of, with_panes
 from hvgui.gui.shell.recent_labs import recent_labs
 from hvgui.gui.style.settings import recent_files
@@ -273,7 +274,7 @@ FILE_COMMANDS = (
         "file.create-lab",
         "Create lab...",
         FILE_MENU,
-        icon="sitemap",
+        icon=Kind.CLUSTER.icon,
         shortcut="Ctrl+N",
         run=lambda context: services_of(context).create_lab(),
         explanation="Creates the two-node test lab, or a cluster of any size with the hardware that you select.",

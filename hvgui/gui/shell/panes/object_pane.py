@@ -277,7 +277,7 @@ class ObjectHeader(QWidget):
         """Show several selected objects."""
         are_vms = are_all_vms(refs)
         if are_vms:
-            self._icon.show_tone(Ink.ACCENT, "device-desktop")
+            self._icon.show_tone(Ink.ACCENT, Kind.VM.icon)
             self._name.show_message(vm_count_text(len(refs)))
         else:
             self._icon.show_tone(Ink.ACCENT, "list-check")

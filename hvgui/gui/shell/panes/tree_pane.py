@@ -166,7 +166,7 @@ class TreePane(QWidget):
         names = [record.name for table in (cluster.vms, cluster.nodes, cluster.volumes) for record in table.values()]
         longest = sorted(names, key=len, reverse=True)[:_MAX_MEASURED]
         measured = self.tree.fontMetrics().horizontalAdvance
-        groups = max(measured(tr(title)) for title, _ in BRANCHES.values())
+        groups = max(measured(tr(title)) for title in BRANCHES.values())
         return max(groups + _BESIDE_GROUP, max(map(measured, longest), default=0) + _BESIDE_NAME)
 
     def restore(self) -> None:

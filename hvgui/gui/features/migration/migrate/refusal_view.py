@@ -12,6 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import MigrationChoices, PlannedMigration, request_for
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
@@ -64,7 +65,7 @@ class RefusalView(QFrame):
         cluster = self._bridge.cluster
         vm = cluster.vms[planned.vm]
         self._fixes = _fixes_of(cluster, choices, planned)[:_MAX_FIXES]
-        self._sign.setPixmap(pixmap("server-2", Ink.MUTED, _SIGN_SIZE))
+        self._sign.setPixmap(pixmap(Kind.NODE.icon, Ink.MUTED, _SIGN_SIZE))
         self.heading.setText(tr("{vm} stays on {node}", vm=vm.name, node=node_name(cluster, vm.owner)))
         for widget in (*self._advice, *self.buttons):
             widget.hide()

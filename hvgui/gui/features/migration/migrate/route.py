@@ -12,6 +12,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.graphs.route_picture import Leg, Station
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep
 
@@ -33,9 +34,9 @@ def route_of(cluster: Cluster, scene: MigrationScene, steps: tuple[ListedStep, .
 def _route_of_saved_state(source: str, target: str, memory: str, steps: tuple[ListedStep, ...]) -> Route:
     saving, reading, starting = steps
     stations = (
-        Station("server", source, tr("Saves {size}", size=memory), 1.0 - saving.done_share),
-        Station("database", tr("Storage"), tr("Stores the state"), saving.done_share - starting.done_share),
-        Station("server", target, tr("Restores the VM"), reading.done_share),
+        Station(Kind.NODE.icon, source, tr("Saves {size}", size=memory), 1.0 - saving.done_share),
+        Station(Kind.STORAGE.icon, tr("Storage"), tr("Stores the state"), saving.done_share - starting.done_share),
+        Station(Kind.NODE.icon, target, tr("Restores the VM"), reading.done_share),
     )
     return stations, (_leg("Write", saving), _leg("Read", reading))
 
@@ -48,9 +49,9 @@ def _route_of_move(source: str, target: str, steps: tuple[ListedStep, ...]) -> R
         at_source = "Releases the VM"
         at_target = "Takes ownership"
     stations = (
-        Station("server", source, tr(at_source), 1.0 - stopping.done_share),
-        Station("database", tr("Storage"), tr("Disks don't move"), 1.0),
-        Station("server", target, tr(at_target), starting.done_share),
+        Station(Kind.NODE.icon, source, tr(at_source), 1.0 - stopping.done_share),
+        Station(Kind.STORAGE.icon, tr("Storage"), tr("Disks don't move"), 1.0),
+        Station(Kind.NODE.icon, target, tr(at_target), starting.done_share),
     )
     return stations, (_leg("Release", stopping), _leg("Take over", moving))
 

@@ -88,7 +88,7 @@ COMMANDS = (
         "Disk Management...",
         VM_MENU,
         VM,
-        "device-sd-card",
+        Kind.DISK.icon,
         run=opens("features.storage.disks.disk_management:disk_management", the_vm, place=OpenMode.BESIDE),
         reason=_why_not_manage,
         explanation="Initializes and formats disks in the guest, and changes drive letters.",

@@ -24,6 +24,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import LEFT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.features.storage.disks.disk_traffic import new_disk_name
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disk_slots import likely_dvd_slots, slot_text
@@ -41,7 +42,7 @@ _MAX_TOOLTIP_LINES = 8
 class CardKind(enum.Enum):
     """What a card stands for. The value is its icon."""
 
-    DISK = "database"
+    DISK = Kind.DISK.icon
     DVD = "disc"
     NEW = "circle-plus"
     EMPTY = "circle"

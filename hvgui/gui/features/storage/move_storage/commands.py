@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.opens import OpenMode, opens, the_vms
-from hvgui.gui.model.objects import Ref
+from hvgui.gui.model.objects import Kind, Ref
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.storage_migration import MoveStorage
 
@@ -24,7 +24,7 @@ COMMANDS = (
         "Move storage...",
         VM_MENU,
         VM,
-        "database",
+        Kind.STORAGE.icon,
         run=opens("features.storage.move_storage.dialog:move_storage", the_vms, place=OpenMode.BESIDE),
         objections=objections_to_moving,
         needs=lambda release: release.storage_migrations_per_node > 0,

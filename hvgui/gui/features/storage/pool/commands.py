@@ -54,7 +54,7 @@ COMMANDS = (
         "pool.add-drives",
         "Add drives...",
         STORAGE_MENU,
-        icon="disc",
+        icon=Kind.DRIVE.icon,
         run=opens("features.storage.pool.drives_dialog:add_drives", place=OpenMode.BESIDE),
         not_applicable=why_no_pool,
         changes=True,

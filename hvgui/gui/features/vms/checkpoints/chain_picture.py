@@ -16,6 +16,7 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import LEFT, box, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import counted, tr
 
@@ -49,7 +50,7 @@ def unsaved_bytes(vm: VirtualMachine) -> int:
 
 
 def _current_state(vm: VirtualMachine, note: str, tone: Tone | None = None) -> ChainStep:
-    return ChainStep(tr("Current state"), note, tone, unsaved_bytes(vm), "device-desktop")
+    return ChainStep(tr("Current state"), note, tone, unsaved_bytes(vm), Kind.VM.icon)
 
 
 def steps_to(vm: VirtualMachine, last: int, max_count: int = 2) -> list[ChainStep]:
@@ -70,7 +71,7 @@ def steps_to(vm: VirtualMachine, last: int, max_count: int = 2) -> list[ChainSte
     if len(steps) > max_count:
         earlier = len(steps) - max_count + 1
         steps[:earlier] = [ChainStep(counted(earlier, "{count} snapshot", "{count} snapshots"), tr("Earlier"))]
-    return steps or [ChainStep(vm.name, tr("Original disks"), icon="device-sd-card")]
+    return steps or [ChainStep(vm.name, tr("Original disks"), icon=Kind.DISK.icon)]
 
 
 def present_chain(vm: VirtualMachine) -> list[ChainStep]:
@@ -81,7 +82,7 @@ def present_chain(vm: VirtualMachine) -> list[ChainStep]:
 def chain_of_taking(vm: VirtualMachine, name: str) -> list[ChainStep]:
     """Return the picture of a new checkpoint."""
     new = ChainStep(name or tr("New snapshot"), tr("Keeps this state"), Ink.ACCENT, unsaved_bytes(vm))
-    later = ChainStep(tr("Later changes"), tr("Go into new files"), icon="device-desktop")
+    later = ChainStep(tr("Later changes"), tr("Go into new files"), icon=Kind.VM.icon)
     return [*steps_to(vm, vm.current_snapshot, max_count=1), new, later]
 
 

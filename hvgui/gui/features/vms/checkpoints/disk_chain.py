@@ -24,6 +24,7 @@ from hvgui.cluster.rules.knowledge.figures import (
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import RIGHT
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
@@ -61,7 +62,7 @@ class ChainView(QWidget):
         names = {checkpoint.id: checkpoint.name for checkpoint in vm.snapshots}
         is_unknown = is_chain_unknown(cluster, vm)
         for name, rows in chains(vm).items():
-            head = self._add_head(name, "device-sd-card", sum(row.disk.file_bytes for row in rows))
+            head = self._add_head(name, Kind.DISK.icon, sum(row.disk.file_bytes for row in rows))
             head.setText(3, marked(head.text(3), _has_assumed_file(cluster, rows)))
             for row in rows:
                 item = _item(cluster, row, names)

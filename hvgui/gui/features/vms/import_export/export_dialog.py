@@ -10,6 +10,7 @@ from hvgui.gui.features.vms.import_export.export_form import ExportForm
 from hvgui.gui.features.vms.import_export.export_job import ExportJob
 from hvgui.gui.graphs.route_picture import Leg, RoutePicture, Station
 from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import push_button
 from hvgui.requests.core.request import vm_name
@@ -62,7 +63,7 @@ class ExportDialog(RequestDialog):
         if job.phase.is_active:
             progress = format_percent(job.done_share)
         stations = (
-            Station("device-desktop", source, content, 1.0),
+            Station(Kind.VM.icon, source, content, 1.0),
             Station("folder", tr("This computer"), written, job.done_share),
         )
         self.route.show_route(stations, (Leg(tr("Copy"), progress, job.done_share),))

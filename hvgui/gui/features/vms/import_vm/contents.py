@@ -23,6 +23,7 @@ from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.errors import StoppedError
 from hvgui.gui.features.vms.import_vm.example_export import read_example
 from hvgui.gui.features.vms.import_vm.plan import file_problems
+from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.worker_thread import BackgroundWork
@@ -106,7 +107,7 @@ def list_contents(tree: QTreeWidget, scan: ScanResult) -> None:
 def _add_vm(tree: QTreeWidget, export: FoundVm) -> QTreeWidgetItem:
     vm = export.machine
     notes = f"{_hardware(vm)}, {label(vm.state)}"
-    row = _add_row(tree, "device-desktop", vm.name, tr(SOURCES[export.source]), format_bytes(files_bytes(vm)), notes)
+    row = _add_row(tree, Kind.VM.icon, vm.name, tr(SOURCES[export.source]), format_bytes(files_bytes(vm)), notes)
     row.setToolTip(_NAME, f"{notes}\n{vm.guid}\n{export.file}")
     row.setCheckState(_NAME, Qt.CheckState.Checked)
     if not export.is_importable:
@@ -118,11 +119,11 @@ def _add_vm(tree: QTreeWidget, export: FoundVm) -> QTreeWidgetItem:
     recorded_bytes = {file_key(disk): disk.file_bytes for disk in all_disks(vm)}
     for disk in export.disks:
         columns = _disk_columns(disk, recorded_bytes.get(disk.key, disk.size_bytes))
-        _add_row(row, "device-sd-card", disk.name, *columns)
+        _add_row(row, Kind.DISK.icon, disk.name, *columns)
     for snapshot in shown(vm.snapshots):
         _add_row(row, "history", snapshot.name, tr("snapshot"), format_bytes(snapshot.memory_bytes))
     for network in dict.fromkeys(export.networks):
-        _add_row(row, "network", network or tr("none"), tr("network"))
+        _add_row(row, Kind.NETWORK.icon, network or tr("none"), tr("network"))
     for sentence in export.assumed:
         _add_sentence(row, icon("info-circle", Ink.MUTED), tr("Assumed – {sentence}", sentence=sentence))
     return row
