@@ -240,15 +240,11 @@ def test_the_readme_fits_on_a_screen_and_shows_the_four_dialogs_first() -> None:
     assert all((TOP / name).is_file() for name in linked)
     assert "resources/guide/README.md" in linked
     opening = readme.partition("\n## ")[0]
-    for subject in (
-        "four-dialogs.png",
-        "Live migrate",
-        "Add disk",
-        "new ID",
-        "Dynamic Memory",
-        "Cluster Shared Volumes",
-    ):
-        assert subject in opening
+    subjects = ("desktop/hvgui.svg", "four-dialogs.png", "Live migrate", "Add disk", "new ID", "Dynamic Memory")
+    places = [opening.index(subject) for subject in subjects]
+    assert places == sorted(places)
+    assert (TOP / re.findall(r'<img src="([^"]+)"', opening)[0]).is_file()
+    assert "Cluster Shared Volumes" in readme
 
 
 def test_ci_runs_the_same_command_and_the_tests_that_it_leaves_out() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from PySide6.QtCore import QPoint
+
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.details.failure_forecast import FailureForecast
@@ -9,6 +11,7 @@ from hvgui.gui.model.objects import vm_ref
 from pictures.scene import Scene
 
 _VM = "APP01"
+_INTO_ROW = QPoint(90, 12)
 
 
 class ContextMenuScene(Scene):
@@ -26,4 +29,6 @@ class ContextMenuScene(Scene):
         self._wait(
             lambda: any(forecast.latest.tone is not Rating.UNKNOWN for forecast in window.findChildren(FailureForecast))
         )
-        self._write("right-click", self._with_context_menu(panes))
+        tree = panes.inventory.tree
+        place = tree.viewport().mapTo(window, tree.visualRect(tree.currentIndex()).topLeft() + _INTO_ROW)
+        self._write("right-click", self._with_context_menu(panes, place))

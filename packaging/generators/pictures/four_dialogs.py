@@ -1,10 +1,10 @@
-"""The animation that opens the README: from the tree to each of the four dialogs, and each of them at work."""
+"""The animation that opens the README: from the overview to each of the four dialogs, and each of them at work."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from PySide6.QtCore import QRect, QSize, Qt
+from PySide6.QtCore import QPoint, QRect, QSize, Qt
 from PySide6.QtGui import QColor, QImage, QPainter
 from PySide6.QtWidgets import QDialog, QSlider
 
@@ -20,15 +20,16 @@ from pictures.scene import Scene
 _WINDOW = QSize(1280, 772)
 _DIALOG = QSize(984, 648)
 _TITLE_HEIGHT, _MARGIN = 28, 12
+_POINTER = ((0, 0), (0, 20), (5, 15), (9, 23), (12, 21), (8, 14), (14, 14))
 _TITLE_COLOR = QColor("#33415c")
-_FRAMES_PER_JOB, _FRAME_SECONDS = 18, 0.14
-_RECORDED_FRAME_SECONDS = 0.4
+_FRAMES_PER_JOB, _FRAME_SECONDS = 24, 0.12
+_RECORDED_FRAME_SECONDS = 0.8
 """The lab runs slowly enough for a busy computer to draw every frame."""
 _MENU_SECONDS, _READING_SECONDS = 1.0, 1.5
 
 
 class FourDialogsScene(Scene):
-    """Viewers that can't play it show the middle of the migration."""
+    """Viewers that can't play it show the overview with the first menu."""
 
     PICTURES = ("four-dialogs", "add-disk", "import")
 
@@ -42,7 +43,7 @@ class FourDialogsScene(Scene):
         self._show_overview()
 
         self._record_job(self._right_click("FILE01", "vm.live-migrate-ask"))
-        still, _ = self._frames[2 * len(self._frames) // 3]
+        still, _ = self._frames[1]
 
         add_disk = self._right_click("APP02", "vm.add-disk")
         assert isinstance(add_disk, AddDiskDialog)  # noqa: S101  the command's dialog
@@ -64,17 +65,22 @@ class FourDialogsScene(Scene):
         self._let_pass(180)  # so that the graphs have some history
         self._bridge.session.set_speed(1.0)
         self._settle(2000)
-        self._frames.append((self._app.window.grab().toImage(), _READING_SECONDS))
 
     def _right_click(self, vm_name: str, command: str) -> JobDialog[Any]:
-        """Show a VM's menu in the tree, and open a dialog from it."""
+        """Show a VM's menu on its tile, and open a dialog from it."""
         vm = next(vm for vm in self._bridge.cluster.vms.values() if vm.name == vm_name)
-        self._panes.reveal(vm_ref(vm.id))
+        window = self._app.window
+        self._panes.reveal(Ref(Kind.CLUSTER))
         self._settle(3000)
-        self._frames.append((self._with_context_menu(self._panes, command), _MENU_SECONDS))
+        cards = self._panes.details.overview.cards
+        tile = cards.placed.rect_of(vm_ref(vm.id))
+        assert tile is not None  # noqa: S101  every VM has a tile
+        place = cards.mapTo(window, tile.center().toPoint())
+        self._frames.append((_with_pointer(window.grab().toImage(), place), _MENU_SECONDS))
+        cards.select((vm_ref(vm.id),))
+        self._frames.append((self._with_context_menu(self._panes, place, command), _READING_SECONDS))
         dialog = self._open(command, JobDialog)
         dialog.resize(_DIALOG)
-        self._panes.inventory.tree.scrollToTop()
         return dialog
 
     def _record_job(self, dialog: JobDialog[Any], picture: str = "") -> None:
@@ -97,6 +103,8 @@ class FourDialogsScene(Scene):
         slider = next(slider for slider in dialog.findChildren(QSlider) if slider.isVisible())
         for share in (0.6, 0.2):
             slider.setValue(round(share * slider.maximum()))
+            self._settle(300)
+            self._wait(lambda: dialog.job.forecast.is_current)
             for _ in range(_FRAMES_PER_JOB // 2):
                 self._record_step(dialog, step_seconds=5.0)
         self._record_result(dialog)
@@ -133,3 +141,14 @@ class FourDialogsScene(Scene):
             painter.setPen(Qt.GlobalColor.white)
             painter.drawText(title_bar, Qt.AlignmentFlag.AlignCenter, dialog.windowTitle())
         self._frames.append((image, seconds))
+
+
+def _with_pointer(image: QImage, place: QPoint) -> QImage:
+    """Draw a mouse pointer, which a picture of a window lacks."""
+    with QPainter(image) as painter:
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        painter.translate(place)
+        painter.setPen(Qt.GlobalColor.black)
+        painter.setBrush(Qt.GlobalColor.white)
+        painter.drawPolygon([QPoint(*corner) for corner in _POINTER])
+    return image

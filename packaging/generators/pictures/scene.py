@@ -22,7 +22,6 @@ from pictures.png import write_png
 
 _PATIENCE_MS = 240_000
 _FRAME_COLOR = QColor("#b8bec8")
-_INTO_ROW = QPoint(90, 12)
 _Widget = TypeVar("_Widget", bound=QWidget)
 
 
@@ -85,12 +84,10 @@ class Scene:
         QApplication.processEvents()
         QThread.msleep(20)
 
-    def _with_context_menu(self, panes: LabPanes, highlighted_command: str = "") -> QImage:
-        """Return a picture of the window with the menu of what is selected in the tree."""
+    def _with_context_menu(self, panes: LabPanes, place: QPoint, highlighted_command: str = "") -> QImage:
+        """Return a picture of the window with the menu of what is selected, at a place in the window."""
         window = self._app.window
-        tree = panes.inventory.tree
-        place = tree.viewport().mapTo(window, tree.visualRect(tree.currentIndex()).topLeft() + _INTO_ROW)
-        tree.menu_wanted.emit(window.mapToGlobal(place))
+        panes.menu_wanted.emit(window.mapToGlobal(place))
         menu = window.findChildren(QMenu, "context menu")[-1]
         self._settle(300)
         if highlighted_command:
