@@ -115,14 +115,14 @@ class CapacityOption(msgspec.Struct, frozen=True):
 
     @property
     def _limit_text(self) -> str:
-        """Return `Memory`, or `Volume1 (memory: May 2028)` with what comes after the volume."""
+        """Return `Memory`, or `Volume1, then memory (May 2028)`."""
         limit, volume = self.limited_by, self.full_before
         if volume is None:
             return "" if limit is None else limit.title
         if limit is None or self.runway.until is None:
             return volume.label
         later = {LimitedBy.STORAGE: "all storage", LimitedBy.CPU: limit.title}.get(limit, limit.value)
-        return f"{volume.label} ({later}: {self.runway.text})"
+        return f"{volume.label}, then {later} ({self.runway.text})"
 
     @property
     def _room_text(self) -> str:

@@ -533,3 +533,5 @@ class CapacityReport(msgspec.Struct, frozen=True):
     licenses: CoreLicenses
     node_failure: StatedVerdict | None = None
     """Whether any one node can fail today."""
+    verdict: StatedVerdict | None = None
+    """The same for the failure of the question. None: the cluster is too small for that failure."""

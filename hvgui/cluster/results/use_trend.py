@@ -87,7 +87,7 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def basis(self) -> str:
-        """Return `392 days of history, without 1 jump`."""
+        """Return `392 days of history, not counting 1 sudden jump`."""
         span = f"{self.span_days:,.0f} days of {self.source}"
         if self.rise is not None and self.rise.is_pace:
             return f"the rise in the last {self.rise.days:,.0f} of {span}"
@@ -96,7 +96,7 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
         if self.speedup is not None:
             span = f"growth that speeds up in {span}"
         if self.jumps:
-            return f"{span}, without {self.jumps} {plural(self.jumps, 'jump', 'jumps')}"
+            return f"{span}, not counting {self.jumps} sudden {plural(self.jumps, 'jump', 'jumps')}"
         return span
 
     @property

@@ -112,7 +112,7 @@ def memory_history(readings: Readings) -> PastUse:
     scale = _scale_to(own_reading, by_day) if own_reading is not None else 1.0
     history = _continued({day: scale * used for day, used in by_day.items()}, readings, assigned_bytes)
     if history.trend is not None and scale != 1:
-        source = f"{history.trend.source}, whose daily averages are scaled to the memory at the reading"
+        source = f"{history.trend.source} (adjusted to match the memory that was in use when the cluster was read)"
         history = history._replace(trend=replace(history.trend, source=source))
     return _history_or_readings(history, lambda: _use_from_readings(readings, assigned_bytes))
 

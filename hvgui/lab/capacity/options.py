@@ -61,7 +61,7 @@ _MAX_NODES = 64
 _MAX_NODES_WITH_POOL = 16
 _SHARE_OF_ROWS = 0.05
 """Of the time for all options. The rest goes into their patch nights."""
-_NO_NIGHT = "A patch night wasn't simulated. Plan maintenance does that."
+_NO_NIGHT = "A patch night wasn't simulated. Use Plan maintenance for that."
 
 
 def apply_stages(world: World, stages: Iterable[Sequence[Request]], pause: Callable[[], None] = lambda: None) -> str:
@@ -106,17 +106,19 @@ def capacity_options(
 
     `on_progress` gets the share that is done, and may raise an exception to cancel. Raises CapacityError.
     """
-    rows = option_rows(world, question, wishes, lambda share: on_progress(share * _SHARE_OF_ROWS))
+    # All options go through the same day before their nights.
+    start = world.fork()
+    start.expect_many_copies()
+    rows, changed = _rows_and_worlds(start, question, wishes, lambda share: on_progress(share * _SHARE_OF_ROWS))
     done: list[CapacityOption] = []
 
     def pause() -> None:
         on_progress(_SHARE_OF_ROWS + (1 - _SHARE_OF_ROWS) * len(done) / len(rows))
 
-    # All options go through the same day before their nights.
-    start = world.fork()
-    start.expect_many_copies()
     for row in rows:
-        done.append(with_patch_night(start, row, pause))  # noqa: PERF401  the progress counts them
+        # Applying an option again could take seconds, because a pool moves its data onto new drives.
+        finished = _with_night_in(changed[row.wish], row, world.cluster, pause) if row.is_night_pending else row
+        done.append(finished)
     return tuple(done)
 
 
@@ -127,6 +129,15 @@ def option_rows(
     on_progress: Callable[[float], None],
 ) -> tuple[CapacityOption, ...]:
     """Like `capacity_options`, but leave the patch nights, which take nearly all the time, to `with_patch_night`."""
+    return _rows_and_worlds(world, question, wishes, on_progress)[0]
+
+
+def _rows_and_worlds(
+    world: World,
+    question: CapacityQuestion,
+    wishes: Sequence[OptionWish],
+    on_progress: Callable[[float], None],
+) -> tuple[tuple[CapacityOption, ...], dict[OptionWish | None, World]]:
     all_wishes = list(dict.fromkeys((*usual_wishes(world.cluster), *wishes)))
     for wish in wishes:
         check_wish(world.cluster, wish)
@@ -135,7 +146,8 @@ def option_rows(
     rows.append(trials.as_it_is)
     for wish in all_wishes:
         rows.append(trials.option(wish))  # noqa: PERF401  the progress counts them
-    return (rows[0], *(_with_full_volume(row, rows[0], question.months) for row in rows[1:]))
+    changes_with_notes = (_with_full_volume(row, rows[0], question.months) for row in rows[1:])
+    return (rows[0], *changes_with_notes), trials.changed
 
 
 def with_patch_night(world: World, row: CapacityOption, pause: Callable[[], None]) -> CapacityOption:
@@ -145,24 +157,21 @@ def with_patch_night(world: World, row: CapacityOption, pause: Callable[[], None
     """
     if not row.is_night_pending:
         return row
-    row = replace(row, is_night_pending=False)
     changed = _without_random_failures(world)
-    refused = apply_stages(changed, row.stages, pause)
-    night = None if refused else steps_of_patch_night(changed, pause)
+    if apply_stages(changed, row.stages, pause):
+        return replace(row, is_night_pending=False, notes=(*row.notes, _NO_NIGHT))
+    return _with_night_in(changed, row, world.cluster, pause)
+
+
+def _with_night_in(changed: World, row: CapacityOption, today: Cluster, pause: Callable[[], None]) -> CapacityOption:
+    """`changed` is the lab with the option, and `today` the cluster without it."""
+    row = replace(row, is_night_pending=False)
+    night = steps_of_patch_night(changed, pause)
     if night is None:
         return replace(row, notes=(*row.notes, _NO_NIGHT))
     if night.stopped:
         return replace(row, notes=(*row.notes, f"A patch night stops. {night.stopped}"))
-    return replace(row, night_seconds=night.seconds, is_night_assumed=are_times_assumed(world.cluster))
-
-
-def _awaiting_night(row: CapacityOption, changed: World | None) -> CapacityOption:
-    """Return a row that says whether a patch night can be simulated. `changed`: the lab with the option, if any."""
-    if changed is None:
-        return row
-    if len(changed.cluster.vms) > MAX_VMS_OF_NIGHT:
-        return replace(row, notes=(*row.notes, _NO_NIGHT))
-    return replace(row, is_night_pending=True)
+    return replace(row, night_seconds=night.seconds, is_night_assumed=are_times_assumed(today))
 
 
 def _without_random_failures(world: World) -> World:
@@ -207,13 +216,15 @@ class _Trials:
     def __init__(self, world: World, question: CapacityQuestion, pause: Callable[[], None]) -> None:
         self._world = _without_random_failures(world)
         self._pause = pause
+        self.changed: dict[OptionWish | None, World] = {}
+        """The lab with each option whose patch night is pending."""
         self._cluster = self._world.cluster
         self._question = completed(self._cluster, world.now_ns, question)
         self._today = today_in(self._cluster, world.now_ns, self._question)
         self._finder = ResourceFinder(self._cluster, self._question, self._today)
         self._unknown = Runway(self._today, is_known=False)
         row = CapacityOption("as-it-is", "As it is", None, self._unknown)
-        self.as_it_is = _awaiting_night(self._with_figures(row, self._cluster), self._world)
+        self.as_it_is = self._awaiting_night(self._with_figures(row, self._cluster), self._world)
 
     def option(self, wish: OptionWish) -> CapacityOption:  # noqa: PLR0911  one for each kind
         """Return the row of a wish."""
@@ -253,6 +264,15 @@ class _Trials:
         row = replace(row, full_before=full)
         return replace(row, resources=tuple(resources), runway=runway, rating=rating, limited_by=limited_by)
 
+    def _awaiting_night(self, row: CapacityOption, changed: World | None) -> CapacityOption:
+        """Return a row that says whether a patch night can be simulated. `changed`: the lab with the option, if any."""
+        if changed is None:
+            return row
+        if len(changed.cluster.vms) > MAX_VMS_OF_NIGHT:
+            return replace(row, notes=(*row.notes, _NO_NIGHT))
+        self.changed[row.wish] = changed
+        return replace(row, is_night_pending=True)
+
     def _try_change(self, row: CapacityOption, change: CapacityChange) -> tuple[CapacityOption, World | None]:
         row = replace(row, title=change.title, stages=change.stages, notes=change.notes)
         world = self._world.fork()
@@ -282,13 +302,13 @@ class _Trials:
             if tried.refused:
                 return tried if best is None else self._too_small(*best)
             if self._lasts(tried.resources, kinds):
-                return _awaiting_night(tried, world)
+                return self._awaiting_night(tried, world)
             best = tried, world
         return row if best is None else self._too_small(*best)
 
     def _too_small(self, row: CapacityOption, world: World | None) -> CapacityOption:
         note = f"That isn't enough for {months_text(self._question.months)}."
-        return _awaiting_night(replace(row, notes=(note, *row.notes)), world)
+        return self._awaiting_night(replace(row, notes=(note, *row.notes)), world)
 
     def _lasts(self, resources: Iterable[CapacityResource], kinds: Collection[str]) -> bool:
         """Return whether resources last as long as asked. Without a known growth, they only have to be enough today."""
@@ -433,7 +453,7 @@ class _Trials:
         if row.refused:
             return row
         planned = tuple(self._with_planned_use(row.resources, (day - self._today).days))
-        return _awaiting_night(self._with_resources(row, planned), world)
+        return self._awaiting_night(self._with_resources(row, planned), world)
 
     def _with_planned_use(self, after: Sequence[CapacityResource], days: int) -> Iterator[CapacityResource]:
         """Return today's resources, with what new VMs add on a later day."""

@@ -153,6 +153,7 @@ def capacity_report(
         right_sizing=sizing,
         licenses=core_licenses(cluster),
         node_failure=node_failure,
+        verdict=verdict,
     )
 
 
@@ -249,7 +250,7 @@ def _with_nearest_date(
     days = nearest.runway.days
     is_in_time = nearest.runway.lasts(question.months)
     when = nearest.runway.text if nearest.kind == "volume" else _with_range(nearest.runway)
-    full = f"{_full_text(nearest, when)}."
+    full = f"{full_text(nearest, when)}."
     rating = worst_rating(answer.rating, nearest.runway.rating(question.months))
     if days <= runway.days and not (is_in_time and runway.until is None):
         return replace(
@@ -429,11 +430,12 @@ def volumes_full_before(resources: Sequence[CapacityResource], runway: Runway, m
 def full_volume_text(volume: CapacityResource) -> str:
     """Return when a volume is full, and what to do."""
     if volume.rise_text and volume.growth_percent is None:
-        return f"{_full_text(volume, volume.runway.text)}. {volume.rise_text}: find out why."
-    return f"{_full_text(volume, _with_range(volume.runway))}. Extend it, or move VMs to another volume."
+        return f"{full_text(volume, volume.runway.text)}. {volume.rise_text}: find out why."
+    return f"{full_text(volume, _with_range(volume.runway))}. Extend it, or move VMs to another volume."
 
 
-def _full_text(stored: CapacityResource, when: str) -> str:
+def full_text(stored: CapacityResource, when: str) -> str:
+    """Return `The volume Files will be full by May 2027`."""
     name = f"The volume {stored.name}" if stored.kind == "volume" else stored.label
     if stored.runway.is_over:
         return f"{name} is full"
@@ -504,7 +506,7 @@ def _cards(
     stored = soonest("pool", "storage", "volume")
     together = soonest("pool", "storage")
     if stored is not None and together is not None and stored.kind == "volume":
-        all_label = together.label if together.kind == "pool" else "All"
+        all_label = together.label if together.kind == "pool" else "All volumes together"
         storage_ending = f" on {stored.name}. {all_label}: {together.runway.text}"
     node_ending = f" {question.spare_for.phrase}"
     cards = (

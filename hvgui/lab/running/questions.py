@@ -85,6 +85,8 @@ class QuestionsOnCopies(ABC):
         self._last_nights: LongQuestions[NightComparison] = LongQuestions(pool, reader)
         self._capacities: LongQuestions[CapacityReport] = LongQuestions(pool, reader)
         self._options: LongQuestions[tuple[CapacityOption, ...]] = LongQuestions(pool, reader)
+        self._option_nights: LongQuestions[CapacityOption] = LongQuestions(pool, reader)
+        self._world_of_options: Future[World] | None = None
         self._replays: LongQuestions[ReplayAdvice] = LongQuestions(pool, reader)
         self._replay_labs: LongQuestions[ReplayLab] = LongQuestions(pool, reader)
         self._waiting: set[Future[Any]] = set()
@@ -158,11 +160,19 @@ class QuestionsOnCopies(ABC):
     ) -> Future[tuple[CapacityOption, ...]]:
         """Return the options for growth: no change, hvgui's proposals, and the user's `wishes`.
 
-        Canceling the future ends it, and so does a newer call.
+        Their patch nights are left to `option_night`. Canceling the future ends it, and so does a newer call.
         """
-        return self._ask_in_process(
-            self._options, partial(worker_calls.options, question=question, wishes=tuple(wishes))
-        )
+        self._world_of_options = self._forked()
+        work = partial(worker_calls.options, question=question, wishes=tuple(wishes))
+        return self._track(self._options.ask(self._world_of_options, work))
+
+    def option_night(self, row: CapacityOption) -> Future[CapacityOption]:
+        """Return one of the newest options with its patch night. A newer call cancels an older one.
+
+        All nights start from the state of their rows, so that they can be compared although the clock runs on.
+        """
+        world = self._world_of_options or self._forked()
+        return self._track(self._option_nights.ask(world, partial(worker_calls.option_night, row=row)))
 
     @property
     def capacity_options_fraction(self) -> float | None:

@@ -84,10 +84,17 @@ def capacity(data: bytes, on_progress: ProgressCallback, *, question: CapacityQu
 def options(
     data: bytes, on_progress: ProgressCallback, *, question: CapacityQuestion, wishes: Sequence[OptionWish]
 ) -> tuple[CapacityOption, ...]:
-    """Return the options of Capacity. `question` is that of the page's report."""
-    from hvgui.lab.capacity.options import capacity_options
+    """Return the options of Capacity, without their patch nights. `question` is that of the page's report."""
+    from hvgui.lab.capacity.options import option_rows
 
-    return capacity_options(saved_world.restore(data), question, wishes, on_progress)
+    return option_rows(saved_world.restore(data), question, wishes, on_progress)
+
+
+def option_night(data: bytes, on_progress: ProgressCallback, *, row: CapacityOption) -> CapacityOption:
+    """Return an option with its patch night."""
+    from hvgui.lab.capacity.options import with_patch_night
+
+    return with_patch_night(saved_world.restore(data), row, partial(on_progress, 0.0))
 
 
 def compare_last_night(data: bytes, on_progress: ProgressCallback) -> NightComparison:

@@ -379,7 +379,7 @@ class RoomCounter:
                     continue
                 count = max(0, int(counts[row] + 1e-9))
                 share = wanted[row].max() / max(1.0, capacity[row])
-                needs = f"{100 * share:.0f} % of" if share > 1 else "more than all of"
+                needs = f"{100 * share:.0f} % of" if share > 1 else "more than"
                 verb = "are" if limit is LimitedBy.CPU else "is"
                 rest = f" that {verb} left" if case.nodes else ""
                 clause = f"the VMs need {needs} the {resource}{rest} at their usual peak"

@@ -109,7 +109,7 @@ def test_volume_that_fills_has_one_date_in_headline_options_and_validate(tmp_pat
     cluster = _cluster(tmp_path, _rise(10, 280))
     report, as_it_is = capacity_report(cluster), capacity_options(new_world(cluster.record(), 1))[0]
     assert report.answer.sentence.startswith(f"The volume Volume1 will be full by {as_it_is.cells[1]}.")
-    assert (as_it_is.cells[2], as_it_is.rating) == (f"Volume1 (all storage: {report.runway.text})", Rating.BAD)
+    assert (as_it_is.cells[2], as_it_is.rating) == (f"Volume1, then all storage ({report.runway.text})", Rating.BAD)
     (finding,) = validate(cluster, ValidationPlan((BY_ID["storage.csv-space"],))).results[0].findings
     assert finding.sentence.endswith("pause in about 7 days.")
 
@@ -164,7 +164,7 @@ def test_history_of_memory_ends_at_the_memory_of_the_reading(tmp_path: Path) -> 
     report = capacity_report(_cluster(tmp_path, lambda _: 100, memory=lambda day: 15 + day / 100))
     memory = _resource(report, "memory")
     assert memory.history[-1][1] == pytest.approx(memory.used)
-    assert "scaled to the memory at the reading" in memory.trend.basis
+    assert "adjusted to match the memory that was in use" in memory.trend.basis
 
 
 @pytest.mark.parametrize(

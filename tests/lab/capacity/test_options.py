@@ -6,6 +6,7 @@ import pickle
 from collections.abc import Callable
 from datetime import datetime, timedelta
 from pathlib import Path
+from unittest import mock
 
 import pytest
 from msgspec.structs import replace
@@ -18,7 +19,7 @@ from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, World
-from hvgui.lab.capacity.options import apply_stages, capacity_options
+from hvgui.lab.capacity.options import apply_stages, capacity_options, option_rows, with_patch_night
 from hvgui.lab.capacity.report import CapacityError, capacity_report
 from hvgui.lab.capacity.right_sizing import needed_processors, percentile_95, right_sizing, shrink_requests
 from hvgui.requests.capacity_options import DrivesOption, MemoryOption, NewVmsOption, NodesOption, ReplacementOption
@@ -56,6 +57,17 @@ def test_only_a_measured_week_shrinks_a_vm_and_never_a_database(world: World) ->
     assert advice.needs_restart
     # Its memory changes while it's off too, because a running guest may not give that up.
     assert next(shrink_requests(world.cluster, advice)) == ResizeVm(advice.vm, 39 * GIB, 4)
+
+
+@pytest.mark.thorough
+def test_rows_come_without_nights_and_get_the_same_ones_later(world: World) -> None:
+    with mock.patch("hvgui.lab.capacity.options.steps_of_patch_night", side_effect=AssertionError("too early")):
+        rows = option_rows(world, QUESTION, [DrivesOption()], lambda _: None)
+    assert [row.is_night_pending for row in rows] == [not row.refused for row in rows]
+    assert any(row.refused for row in rows)
+    finished = tuple(with_patch_night(world, row, lambda: None) for row in rows)
+    assert finished == capacity_options(world, QUESTION, [DrivesOption()])
+    assert not any(row.is_night_pending for row in finished)
 
 
 def test_each_row_is_what_the_lab_shows_after_its_requests(world: World) -> None:

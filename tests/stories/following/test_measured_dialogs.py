@@ -200,8 +200,8 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
         assert is_made(lab.opening().record), command
         dialog.close()
     run_command(followed.app, "cluster.capacity")
-    answer = followed.panes.details.capacity.page.answer
-    qtbot.waitUntil(lambda: any(one.text.endswith(". Enter a growth above the chart.") for one in answer.brief.remarks))
+    page = followed.panes.details.capacity.page
+    qtbot.waitUntil(lambda: any(one.text.endswith("question to enter a growth.") for one in page.brief.remarks))
     assert followed.simulated.world.cluster.record() == before
 
 

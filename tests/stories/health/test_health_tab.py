@@ -194,4 +194,4 @@ def test_all_nine_problems_are_fixed_and_end_up_in_the_runbook(qtbot: QtBot, sto
     story.until(lambda: "gone only in the lab" in panes.page.status_line.sentence)
     panes.reveal(Ref(Kind.CLUSTER))
     story.details.open_tab("capacity")
-    story.until(lambda: "gone only in the lab" in story.details.capacity.page.answer.brief.sentence)
+    story.until(lambda: "gone only in the lab" in story.details.capacity.page.brief.outcome)

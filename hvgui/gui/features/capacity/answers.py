@@ -22,7 +22,7 @@ _AFTER_TIME_MS = 2_000
 
 
 class CapacityAnswers(QObject):
-    """Asks the lab for the report, and then for the options."""
+    """Asks the lab for the report, then for the options, and then for one patch night after the other."""
 
     changed = Signal()
 
@@ -50,7 +50,9 @@ class CapacityAnswers(QObject):
         self._report_query.answered.connect(self._show_report)
         self._options_query = LiveQuery("ask for options", self._bridge, self, self._ask_for_options, debounce_ms=0)
         self._options_query.answered.connect(self._show_options)
-        for query in (self._report_query, self._options_query):
+        self._night_query = LiveQuery("ask for a night", self._bridge, self, self._ask_for_night, debounce_ms=0)
+        self._night_query.answered.connect(self._show_night)
+        for query in (self._report_query, self._options_query, self._night_query):
             query.began.connect(self.changed)
             query.failed.connect(self._show_failure)
         self._slow_timer = timer("look for changes of capacity", self, self._look_at_hardware)
@@ -63,7 +65,16 @@ class CapacityAnswers(QObject):
 
     @property
     def is_busy(self) -> bool:
-        """Whether the report or the options are on their way."""
+        """Whether the report, the options or a patch night are on their way."""
+        return self._is_waiting_for_rows or self._night_query.is_busy
+
+    @property
+    def has_pending_nights(self) -> bool:
+        """Whether the patch night of an option is still missing."""
+        return any(option.is_night_pending for option in self.options)
+
+    @property
+    def _is_waiting_for_rows(self) -> bool:
         return self._report_query.is_busy or self._options_query.is_busy
 
     @property
@@ -84,7 +95,10 @@ class CapacityAnswers(QObject):
 
     def choose(self, **choices: Any) -> None:
         """Change parts of the question."""
-        question = replace(self.question, **choices)
+        self.set_question(replace(self.question, **choices))
+
+    def set_question(self, question: CapacityQuestion) -> None:
+        """Ask another question."""
         if question != self.question:
             self.question = question
             self.ask_again()
@@ -102,6 +116,7 @@ class CapacityAnswers(QObject):
         """Stop calculating until the user asks again or changes something."""
         self._report_query.cancel()
         self._options_query.cancel()
+        self._night_query.cancel()
         self.stopped = tr("The calculation was canceled.")
         self.changed.emit()
 
@@ -118,7 +133,7 @@ class CapacityAnswers(QObject):
 
     def _look_at_hardware(self) -> None:
         # A calculation in progress ends first. Otherwise a lab that keeps changing would never get an answer.
-        if self.is_busy:
+        if self._is_waiting_for_rows:
             self._look_at_hardware_later()
         elif self._is_wanted:
             self._report_query.look_for_change()
@@ -143,11 +158,12 @@ class CapacityAnswers(QObject):
 
     def _try_options_if_wanted(self) -> None:
         self._options_query.watch(is_wanted=self._is_wanted and not self.is_outdated)
+        self._night_query.watch(is_wanted=self._is_wanted and self.has_pending_nights)
 
     def _outdate_options(self) -> None:
+        self.options = ()
         self._try_options_if_wanted()
         self._options_query.ask()
-        self.options = ()
         self.stopped = ""
         self.changed.emit()
 
@@ -158,7 +174,16 @@ class CapacityAnswers(QObject):
 
     def _show_options(self, options: tuple[CapacityOption, ...]) -> None:
         self.options = options
+        self._night_query.watch(is_wanted=False)
+        self._night_query.ask()
+        self._try_options_if_wanted()
         self.changed.emit()
+
+    def _ask_for_night(self) -> Future[CapacityOption]:
+        return self._bridge.session.option_night(next(row for row in self.options if row.is_night_pending))
+
+    def _show_night(self, row: CapacityOption) -> None:
+        self._show_options(tuple(row if old.wish == row.wish else old for old in self.options))
 
     def _show_failure(self, why: str) -> None:
         self.stopped = tr("No answer: {why}.", why=why)

@@ -8,7 +8,7 @@ from datetime import date, timedelta
 from itertools import groupby
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QColor, QPainter, QPen, QRegion
+from PySide6.QtGui import QColor, QFocusEvent, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.capacity import CapacityResource
@@ -18,10 +18,16 @@ from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.graphs.axes import Quantity, scale_for
 from hvgui.gui.graphs.colors import ColorRole, fill_color, line_color
-from hvgui.gui.style.painting import draw_line, line_pen
+from hvgui.gui.graphs.legend import Legend
+from hvgui.gui.graphs.plot import LineStyle
+from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import spring, vbox
 
+MIN_HEIGHT = 200
+SAME_LOOK = 0.002
+"""Amounts that differ by a smaller share can't be told apart in the chart."""
 _MONTH_STEPS = (1, 2, 3, 6, 12, 24, 60, 120)
 _MAX_TOP_FACTOR = 1.6
 """A steep trend leaves the chart at this multiple of the limit, so that it doesn't flatten everything else."""
@@ -37,23 +43,25 @@ class CapacityChart(PaintedChart):
     def __init__(self, parent: QWidget) -> None:
         super().__init__("capacity chart", tr("Use over time"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
-        self.setMinimumHeight(9 * self.fontMetrics().height())
+        self.setMinimumHeight(MIN_HEIGHT)
+        self.legend = Legend("", (), self)
+        self.setLayout(vbox(self.legend, spring(), margins=0))
         self.resource: CapacityResource | None = None
         self.option: CapacityResource | None = None
         """The same resource after the selected option."""
-        self._empty = ""
+        self._caption = ""
         self._days: list[date] = []
         self._bottom, self._top = 0.0, 1.0
         self._ticks: list[tuple[float, str]] = []
 
     def show_resource(
-        self, resource: CapacityResource | None, option: CapacityResource | None, months: int, empty: str = ""
+        self, resource: CapacityResource | None, option: CapacityResource | None, months: int, caption: str
     ) -> None:
-        """Draw a resource for at least so many months ahead. `empty` is shown if there is none."""
+        """Draw a resource for at least so many months ahead. `caption` follows its title, or says why there is none."""
         self.resource = resource
         self.option = option
         self.setAccessibleName(marked(tr("Use over time"), resource is not None and resource.is_assumed))
-        self._empty = empty
+        self._caption = caption
         self._days = []
         if resource is not None:
             resources = [resource] if option is None else [resource, option]
@@ -61,7 +69,36 @@ class CapacityChart(PaintedChart):
             self._scale(resource, resources)
         if self.current not in self._days:
             self.current = None
+        self._show_legend()
         self.show_change()
+
+    @property
+    def _has_option_line(self) -> bool:
+        """Whether the option changes the use. If it only moves the limit, its line would cover the trend."""
+        if self.resource is None or self.option is None:
+            return False
+        return not has_same_use(self.resource, self.option)
+
+    def _show_legend(self) -> None:
+        resource = self.resource
+        self.legend.setVisible(resource is not None)
+        if resource is None:
+            return
+        lines = []
+        if self._days[0] < resource.today:
+            lines.append(LineStyle(tr("Measured"), ColorRole.MAIN))
+        if resource.growth_percent is not None:
+            name = tr("{percent} % a year", percent=f"{resource.growth_percent:g}")
+            lines.append(LineStyle(marked(name), ColorRole.MAIN, dashed=True))
+        elif resource.has_growth:
+            lines.append(LineStyle(tr("Trend"), ColorRole.MAIN, dashed=True))
+        if self.option is not None:
+            lines.append(LineStyle(tr("With the option"), ColorRole.THIRD, dashed=self._has_option_line))
+        caption = self._caption
+        if self.hasFocus() and self.current is not None:
+            caption = self.text_of(self.current)
+        self.legend.restyle(marked(resource.title, resource.is_assumed), tuple(lines))
+        self.legend.show_figures([""] * len(lines), caption)
 
     def _scale(self, resource: CapacityResource, resources: Sequence[CapacityResource]) -> None:
         known = [*(value for _, value in resource.history), *(curve.used for curve in resources)]
@@ -81,6 +118,15 @@ class CapacityChart(PaintedChart):
         self._ticks = [(value, resource.format(value) if value else "0") for value in values]
 
     # Reading it
+
+    def show_chosen(self, item: date | None) -> None:
+        """Select a day, and say its use beside the title."""
+        super().show_chosen(item)
+        self._show_legend()
+
+    def focusOutEvent(self, event: QFocusEvent) -> None:
+        super().focusOutEvent(event)
+        self._show_legend()
 
     def items(self) -> Sequence[date]:
         """Return the days that have a value."""
@@ -112,7 +158,7 @@ class CapacityChart(PaintedChart):
     def summary(self) -> str:
         """Return the use and the date."""
         if (resource := self.resource) is None:
-            return self._empty
+            return self._caption
         used = marked(resource.format(resource.used), resource.is_assumed)
         return tr("{title}: {used}. Lasts until: {date}", title=resource.title, used=used, date=resource.runway.text)
 
@@ -122,7 +168,7 @@ class CapacityChart(PaintedChart):
     def _plot(self) -> QRectF:
         metrics = self.fontMetrics()
         left = 10 + max((metrics.horizontalAdvance(label) for _, label in self._ticks), default=0)
-        return QRectF(self.rect()).adjusted(left, metrics.height() + 8, -6, -metrics.height() - 4)
+        return QRectF(self.rect()).adjusted(left, self.legend.height() + 8, -6, -metrics.height() - 4)
 
     def _x(self, day: date) -> float:
         first = self._days[0]
@@ -151,16 +197,16 @@ class CapacityChart(PaintedChart):
         resource, plot = self.resource, self._plot
         if resource is None:
             painter.setPen(colors().muted)
-            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, self._empty)
+            painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, self._caption)
             return
         self._paint_axes(painter, resource.today)
         painter.setClipRect(plot.adjusted(-5, 0, 5, 1))
         self._paint_use(painter, resource)
-        if self.option is not None:
+        if self.option is not None and self._has_option_line:
             self._paint_line(painter, self.option, ColorRole.THIRD)
         painter.setClipping(False)
         self._paint_limits(painter, resource)
-        self._paint_legend(painter, resource)
+        self._paint_hints(painter, resource)
 
     def _paint_axes(self, painter: QPainter, today: date) -> None:
         scheme = colors()
@@ -220,7 +266,7 @@ class CapacityChart(PaintedChart):
         option = self.option
         limits = [(resource, ColorRole.BLACKOUT, resource.limit_title)]
         if option is not None and option.is_limit_known and abs(self._y(option.limit) - self._y(resource.limit)) >= 2:
-            limits.append((option, ColorRole.THIRD, tr("With the option")))
+            limits.append((option, ColorRole.THIRD, tr("Limit with the option")))
         limits = sorted((limit for limit in limits if limit[0].is_limit_known), key=lambda limit: -limit[0].limit)
         taken: list[QRectF] = []
         for limited, role, title in limits:
@@ -257,29 +303,20 @@ class CapacityChart(PaintedChart):
                     taken.append(self._label(painter, place.left(), place.top(), label, line_color(role)))
                     break
 
-    def _paint_legend(self, painter: QPainter, resource: CapacityResource) -> None:
-        scheme = colors()
+    def _paint_hints(self, painter: QPainter, resource: CapacityResource) -> None:
         plot = self._plot
-        line = self.fontMetrics().height()
         if self.hasFocus() and self.current is not None:
-            painter.fillRect(self.place_of(self.current), scheme.accent)
-            self._label(painter, plot.left(), 0, self.text_of(self.current), scheme.text)
-            return
-        growth = tr("Trend") if resource.growth_percent is None else tr("Your assumption")
-        left = plot.left()
-        for label, role, is_dashed, is_drawn in (
-            (tr("Measured"), ColorRole.MAIN, False, self._days[0] < resource.today),
-            (growth, ColorRole.MAIN, True, resource.has_growth),
-            (tr("Selected option"), ColorRole.THIRD, True, self.option is not None),
-        ):
-            if is_drawn:
-                draw_line(painter, _pen(role, is_dashed=is_dashed), left, line / 2, left + 18, line / 2)
-                left = self._label(painter, left + 24, 0, label, scheme.muted).right() + 16
+            painter.fillRect(self.place_of(self.current), colors().accent)
         if not resource.has_growth:
-            painter.setPen(scheme.muted)
-            hint = tr("Too little history for a trend. Change Trend to Growth above, and enter your own.")
+            painter.setPen(colors().muted)
+            hint = tr("There is too little history for a trend. Change the question to enter a growth.")
             ahead = QRectF(QPointF(self._x(resource.today) + 12, plot.center().y()), plot.bottomRight())
             painter.drawText(ahead, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, hint)
+
+
+def has_same_use(before: CapacityResource, after: CapacityResource) -> bool:
+    """Return whether two states of a resource would be drawn as one line."""
+    return before.planned == after.planned and math.isclose(before.used, after.used, rel_tol=SAME_LOOK)
 
 
 def _days_to_draw(resource: CapacityResource, resources: Sequence[CapacityResource], months: int) -> list[date]:

@@ -1,66 +1,108 @@
-"""The panel with the chart, the choice among the resources of a card, and the choice of trend or growth."""
+"""The panel with the page's one row of controls, and below it the chart or the details."""
 
 from __future__ import annotations
 
 import math
 
 from PySide6.QtCore import Signal
-from PySide6.QtWidgets import QComboBox, QSpinBox, QWidget
+from PySide6.QtGui import QIcon
+from PySide6.QtWidgets import QButtonGroup, QComboBox, QPushButton, QWidget
 
-from hvgui.cluster.results.capacity import CapacityReport, CapacityResource
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.capacity import CapacityCard, CapacityReport, CapacityResource
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.values.marks import marked
 from hvgui.gui.cards.panels import Panel
-from hvgui.gui.features.capacity.chart import CapacityChart
+from hvgui.gui.features.capacity.chart import MIN_HEIGHT, SAME_LOOK, CapacityChart, has_same_use
+from hvgui.gui.features.capacity.details_view import DetailsView
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, spring, vbox, with_name
-from hvgui.lab.capacity.report import MAX_GROWTH_PERCENT
+from hvgui.gui.widgets.controls import hbox, link_button, push_button, spring, vbox, with_name
 from hvgui.requests.capacity_options import CapacityOption
 
+_TITLES = {"memory": "Memory", "cpu": "CPU", "storage": "Storage", "details": "Details"}
 _KINDS = {"memory": ("memory",), "cpu": ("cpu", "virtual processors"), "storage": ("pool", "storage", "volume")}
-_FIRST_PERCENT = 10
 
 
 class ChartPanel(Panel):
-    """The chart with its choices. It remembers which resource of each card the user has selected."""
+    """Shows memory, CPU, storage or the details. It remembers which resource of each the user has selected."""
 
-    growth_chosen = Signal(object)
-    """Emitted with percent a year, or with None for the trend."""
-    resource_chosen = Signal()
+    chosen = Signal()
+    readings_wanted = Signal()
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self._key = ""
+        self._key = "memory"
+        self._is_key_chosen = False
+        """Otherwise the chart shows what runs out first."""
         self._offered: list[CapacityResource] = []
         self._chosen: dict[str, tuple[str, str]] = {}
-        self.title = Label("", self, role="strong")
+        self._group = QButtonGroup(self)
+        self.buttons = {key: self._add_button(key) for key in _TITLES}
+        self.buttons[self._key].setChecked(True)
+        self._group.idClicked.connect(self._choose_key)
         self.resources = with_name(QComboBox(self), "resource", tr("Show in the chart"))
         self.resources.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToMinimumContentsLengthWithIcon)
-        self.resources.setMinimumContentsLength(10)
-        self.resources.setMaximumWidth(self.fontMetrics().horizontalAdvance("n" * 50))
-        self.resources.hide()
-        self.basis = with_name(QComboBox(self), "growth basis", tr("How fast the use grows"))
-        self.basis.addItems([tr("Trend"), tr("Growth")])
-        self.basis.setToolTip(tr("Trend continues the history. Growth is your own assumption."))
-        self.percent = with_name(QSpinBox(self), "growth percent", tr("Growth in percent a year"))
-        self.percent.setRange(0, MAX_GROWTH_PERCENT)
-        self.percent.setValue(_FIRST_PERCENT)
-        self.percent.setSuffix(tr(" % a year"))
-        self.percent.hide()
-        self.chart = CapacityChart(self)
-        head = hbox(self.title, (self.resources, 20), spring(), self.basis, self.percent, spacing=8)
-        self.setLayout(vbox(head, (self.chart, 1), margins=(12, 6, 8, 6), spacing=4))
+        self.resources.setMinimumContentsLength(8)
+        self.resources.setMaximumWidth(self.fontMetrics().horizontalAdvance("n" * 36))
         self.resources.activated.connect(self._choose_resource)
-        self.basis.currentIndexChanged.connect(self._choose_growth)
-        self.percent.valueChanged.connect(self._choose_growth)
+        self.resources.hide()
+        self.add_readings = link_button(tr("Add earlier readings..."), "add readings", self.readings_wanted.emit)
+        keep_space(self.add_readings)
+        self.chart = CapacityChart(self)
+        self.details = DetailsView(self)
+        self.details.setMinimumHeight(MIN_HEIGHT)
+        self.details.hide()
+        row = hbox(*self.buttons.values(), spring(), self.add_readings, (self.resources, 20), spacing=6)
+        # The list comes and goes, and must not move the chart.
+        row.addStrut(self.resources.sizeHint().height())
+        self.setLayout(vbox(row, (self.chart, 1), (self.details, 1), margins=(12, 7, 12, 4), spacing=5))
+        self.add_readings.hide()
 
-    def show_card(self, report: CapacityReport, key: str, option: CapacityOption | None) -> None:
-        """Draw a resource of a card, and the same resource after an option."""
-        card = next(card for card in report.cards if card.key == key)
-        self._key = key
-        self._offered = [resource for resource in report.resources if resource.kind in _KINDS[key]]
+    def _add_button(self, key: str) -> QPushButton:
+        button = push_button(tr(_TITLES[key]), f"show {key}", parent=self)
+        button.setCheckable(True)
+        button.setProperty("role", "side")
+        keep_space(button)
+        self._group.addButton(button, list(_TITLES).index(key))
+        return button
+
+    @property
+    def chosen_button(self) -> QPushButton:
+        """The button of what is shown."""
+        return self.buttons[self._key]
+
+    def show_report(self, report: CapacityReport, answer: Brief, option: CapacityOption | None) -> None:
+        """Show the dates on the buttons, and what the selected one stands for, with an option drawn in."""
+        for card in report.cards:
+            _label(self.buttons[card.key], f"{card.title}: {card.answer}", card.rating, card.detail)
+        self._label_details(answer)
+        if not self._is_key_chosen:
+            self._key = min(report.cards, key=_urgency).key
+            self.chosen_button.setChecked(True)
+        shown = next((card for card in report.cards if card.key == self._key), None)
+        if shown is None:
+            self.chart.hide()
+            self.resources.hide()
+            self.details.show_brief(answer)
+            self.details.show()
+        else:
+            self.details.hide()
+            self._show_card(report, shown, option)
+            self.chart.show()
+
+    def _label_details(self, answer: Brief) -> None:
+        troubles = [remark.rating for remark in answer.remarks if remark.rating.is_trouble]
+        text = tr("Details ({count})", count=f"{len(troubles):,}") if troubles else tr("Details")
+        tip = tr("Shows all findings, why no more VMs fit, the assumptions, and oversized and idle VMs.")
+        _label(self.buttons["details"], text, worst_rating(Rating.GOOD, *troubles), tip)
+
+    def _show_card(self, report: CapacityReport, card: CapacityCard, option: CapacityOption | None) -> None:
+        self._offered = [resource for resource in report.resources if resource.kind in _KINDS[card.key]]
         self._offered.sort(key=lambda resource: (resource.kind == "volume", resource.runway.days, -resource.share))
         selected = next(
-            (resource for resource in self._offered if _id(resource) == self._chosen.get(key)), card.resource
+            (resource for resource in self._offered if _id(resource) == self._chosen.get(card.key)), card.resource
         )
         titles = [_title(resource) for resource in self._offered]
         if titles != [self.resources.itemText(row) for row in range(self.resources.count())]:
@@ -68,24 +110,37 @@ class ChartPanel(Panel):
             self.resources.addItems(titles)
         self.resources.setCurrentIndex(-1 if selected is None else self._offered.index(selected))
         self.resources.setVisible(len(titles) > 1)
-        self.title.setVisible(len(titles) <= 1)
-        self.title.setText(card.title if selected is None else marked(selected.title, selected.is_assumed))
-        after = None
-        if selected is not None:
-            after = _after_option(selected, option)
-        if selected is not None and not selected.is_use_known:
-            self.chart.show_resource(None, None, report.question.months, tr("The use wasn't read completely."))
+        months = report.question.months
+        if selected is None:
+            self.chart.show_resource(None, None, months, f"{card.detail}.")
+        elif not selected.is_use_known:
+            self.chart.show_resource(None, None, months, tr("There is no chart, because not all of the use was read."))
         else:
-            self.chart.show_resource(selected, after, report.question.months, f"{card.detail}.")
+            caption = card.detail if selected == card.resource else ""
+            self.chart.show_resource(selected, _after_option(selected, option), months, caption)
+
+    def _choose_key(self, number: int) -> None:
+        self._key = list(_TITLES)[number]
+        self._is_key_chosen = True
+        self.chosen.emit()
 
     def _choose_resource(self, index: int) -> None:
         self._chosen[self._key] = _id(self._offered[index])
-        self.resource_chosen.emit()
+        self.chosen.emit()
 
-    def _choose_growth(self) -> None:
-        is_entered = self.basis.currentIndex() == 1
-        self.percent.setVisible(is_entered)
-        self.growth_chosen.emit(float(self.percent.value()) if is_entered else None)
+
+def _label(button: QPushButton, text: str, rating: Rating, explanation: str) -> None:
+    button.setText(text)
+    button.setIcon(icon(TONE_ICONS[rating], rating) if rating.is_trouble else QIcon())
+    button.setToolTip(explanation)
+    button.setAccessibleDescription(explanation)
+
+
+def _urgency(card: CapacityCard) -> tuple[bool, float]:
+    """Sort by what runs out first. A resource without a chart comes last."""
+    if card.resource is None or not card.resource.is_use_known:
+        return True, math.inf
+    return False, card.resource.runway.days
 
 
 def _id(resource: CapacityResource) -> tuple[str, str]:
@@ -103,9 +158,8 @@ def _after_option(before: CapacityResource, option: CapacityOption | None) -> Ca
 
 
 def _looks_same(before: CapacityResource, after: CapacityResource) -> bool:
-    """Return whether an option's line would only cover the trend."""
-    pairs = ((before.used, after.used), (before.limit, after.limit))
-    return before.planned == after.planned and all(math.isclose(*pair, rel_tol=0.002) for pair in pairs)
+    """Return whether an option changes neither the use nor the limit."""
+    return has_same_use(before, after) and math.isclose(before.limit, after.limit, rel_tol=SAME_LOOK)
 
 
 def _title(resource: CapacityResource) -> str:

@@ -1,27 +1,31 @@
-"""The small dialogs of the Capacity tab: the size of new VMs, and an option of the user's own."""
+"""The small dialogs of the Capacity tab: the question, and an option of the user's own."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
 from datetime import date
+from functools import partial
 from typing import Generic, TypeVar
 
+from msgspec.structs import replace
 from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
-from hvgui.cluster.results.capacity import CapacityReport, NewVmSize
+from hvgui.cluster.results.brief import Brief, Remark
+from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, NewVmSize, SpareFor
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import format_month
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import Field, choice, number, quantity
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.server_hardware import processor_titles
-from hvgui.lab.capacity.report import CapacityError, check_like
+from hvgui.lab.capacity.report import MAX_GROWTH_PERCENT, CapacityError, check_like, months_text
 from hvgui.requests.capacity_options import (
     DrivesOption,
     MemoryOption,
@@ -30,9 +34,13 @@ from hvgui.requests.capacity_options import (
     OptionWish,
     ReplacementOption,
 )
+from hvgui.requests.core.problems import capitalized
 
 T = TypeVar("T")
 _USUAL_SIZE = NewVmSize(8 * GIB, 2, 100 * GIB)
+_OWN_SIZE = "size"
+_FIRST_PERCENT = 10
+_MONTHS = (6, 12, 18, 24, 36, 48, 60, 84, 120)
 _MONTHS_AHEAD = 36
 _MAX_DRIVES = 24
 _MAX_SOCKETS = 8
@@ -41,20 +49,20 @@ _MAX_SOCKETS = 8
 class ValuePage(AnswerPage, Generic[T]):
     """A form whose result is one value. `read` raises CapacityError if the value makes no sense."""
 
-    form_width = 440
-    opening_size = QSize(860, 420)
+    form_width = 420
+    opening_size = QSize(860, 340)
 
     def __init__(
         self,
         title: str,
         name: str,
-        about: str,
+        describe: Callable[[T], Brief],
         rows: Sequence[QWidget],
         read: Callable[[], T],
         use: Callable[[T], object],
     ) -> None:
         super().__init__(title, name, rows)
-        self.about = about
+        self._describe = describe
         self.cancel_text = tr("Cancel")
         self._read = read
         self._use = use
@@ -66,7 +74,7 @@ class ValuePage(AnswerPage, Generic[T]):
         if reason := self.why_not():
             self.answer.show_sentence(reason, Rating.BAD)
         else:
-            self.answer.show_sentence(self.about, Rating.IN_PROGRESS)
+            self.answer.show_brief(self._describe(self._read()))
 
     def why_not(self) -> str:
         if unread := next((why for field in self.fields if (why := field.why_unread())), ""):
@@ -102,11 +110,63 @@ def _size_fields(
     return (memory, vcpus, disks), read
 
 
-def size_page(cluster: Cluster, report: CapacityReport | None, use: Callable[[NewVmSize], object]) -> AnswerPage:
-    """Return the page that asks for the size in which the room is counted."""
-    rows, read = _size_fields(cluster, report)
-    about = tr("Capacity will count how many more VMs of this size fit.")
-    return ValuePage(tr("Size of new VMs"), "new vm size", about, rows, read, use)
+def question_page(
+    cluster: Cluster,
+    question: CapacityQuestion,
+    report: CapacityReport | None,
+    use: Callable[[CapacityQuestion], object],
+) -> AnswerPage:
+    """Return the page with all choices of the question."""
+    vms = sorted(cluster.vms.values(), key=lambda vm: (vm.name.casefold(), vm.id))
+    likes: dict[VmId | str | None, str] = {None: tr("The most common size"), _OWN_SIZE: tr("A size that I enter")}
+    likes |= {vm.id: vm.name for vm in vms}
+    chosen = _OWN_SIZE if isinstance(question.like, NewVmSize) else question.like
+    like = choice("like", tr("&New VMs are like"), chosen, likes)
+    size_rows, read_size = _size_fields(cluster, report, lambda: like.value == _OWN_SIZE)
+    failures = {spare: capitalized(spare.loss) for spare in SpareFor}
+    spare_for = choice("spare for", tr("Room for the &loss of"), question.spare_for, failures)
+    bases = {False: tr("As in the past"), True: tr("A rate that I enter")}
+    is_entered = choice("growth basis", tr("&Growth"), question.growth_percent is not None, bases)
+    first_percent = _FIRST_PERCENT if question.growth_percent is None else round(question.growth_percent)
+    span = (0, MAX_GROWTH_PERCENT)
+    percent = number(
+        "growth percent", tr("&Rate"), first_percent, span, unit=tr("% a year"), shown=lambda: is_entered.value
+    )
+    months = choice("months", tr("&Should last"), question.months, {count: months_text(count) for count in _MONTHS})
+
+    def read() -> CapacityQuestion:
+        model = like.value
+        return replace(
+            question,
+            like=read_size() if isinstance(model, str) else model,
+            spare_for=spare_for.value,
+            growth_percent=float(percent.value) if is_entered.value else None,
+            months=months.value,
+        )
+
+    rows = (like, *size_rows, spare_for, is_entered, percent, months)
+    return ValuePage(tr("Change the question"), "capacity question", partial(_in_words, cluster), rows, read, use)
+
+
+def _in_words(cluster: Cluster, question: CapacityQuestion) -> Brief:
+    """Return the question as a sentence, with what each choice does."""
+    kind = tr("of the most common size")
+    if isinstance(question.like, NewVmSize):
+        kind = tr("of {memory}", memory=format_bytes(question.like.memory_bytes))
+    elif question.like is not None:
+        kind = tr("like {name}", name=cluster.vms[question.like].name)
+    time = months_text(question.months)
+    growth = tr("The dates continue the trend of the cluster's history.")
+    if question.growth_percent is not None:
+        template = "The dates assume that all use grows by {percent} % a year."
+        growth = tr(template, percent=f"{question.growth_percent:g}")
+    lines = (
+        tr("Enough is kept free for all VMs to run {failure}.", failure=question.spare_for.phrase),
+        growth,
+        tr("hvgui proposes the smallest option of each kind that lasts {time}.", time=time),
+    )
+    sentence = tr("How many more VMs {kind} fit, and does the cluster last {time}?", kind=kind, time=time)
+    return Brief(sentence, Rating.IN_PROGRESS, tuple(Remark(Rating.IN_PROGRESS, line) for line in lines))
 
 
 def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionWish], object]) -> AnswerPage:
@@ -157,9 +217,12 @@ def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionW
             return MemoryOption(_node_bytes(memory))
         return ReplacementOption(processor.value, _node_bytes(memory), sockets.value, nodes.value)
 
-    about = tr("The option is tried on a copy, so the lab isn't changed. Capacity then lists it with the others.")
+    about = Brief(
+        tr("The option is tried on a copy, so the lab isn't changed. Capacity then lists it with the others."),
+        Rating.IN_PROGRESS,
+    )
     rows: list[QWidget] = [kind, vms, day, like, *size_rows, nodes, node, processor, sockets, memory, drives]
-    return ValuePage(tr("Add an option"), "capacity option", about, rows, read, use)
+    return ValuePage(tr("Add an option"), "capacity option", lambda _: about, rows, read, use)
 
 
 def _newest_processor(cluster: Cluster, like: Node, keys: Iterable[str]) -> str:

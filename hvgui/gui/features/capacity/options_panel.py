@@ -1,102 +1,62 @@
-"""The panel with the options side by side, their progress, and the buttons that add, save and try them."""
+"""The panel with the table of options, a note on the selected one, and the links that add and save them."""
 
 from __future__ import annotations
 
-from PySide6.QtCore import QSize, Qt, Signal
-from PySide6.QtGui import QColor, QResizeEvent
-from PySide6.QtWidgets import QComboBox, QHeaderView, QPushButton, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtCore import QSignalBlocker, Signal
+from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.results.capacity import LimitedBy, VmRoom
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.values.marks import marked
 from hvgui.gui.cards.panels import Panel, ShareBar
 from hvgui.gui.features.capacity.answers import CapacityAnswers
+from hvgui.gui.features.capacity.options_table import OptionsTable
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.painting import semibold
-from hvgui.gui.style.theme import colors, set_role
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import (
-    Label,
-    WrappedLabel,
-    enable_unless,
-    hbox,
-    link_button,
-    push_button,
-    spring,
-    vbox,
-    with_name,
-)
+from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, link_button, vbox
 from hvgui.lab.capacity.report import months_text
-from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption, OptionWish
+from hvgui.requests.capacity_options import CapacityOption, OptionWish
 
-_MONTHS = (6, 12, 18, 24, 36, 48, 60, 84, 120)
 _PROGRESS_MS = 150
 _PROGRESS_WIDTH = 70
-_MIN_ROWS = 3
-_MAX_ROWS = 6
-_ROOM_COLUMN = OPTION_HEADINGS.index("Room for VMs")
-_LIMITS = {
-    LimitedBy.MEMORY: "memory",
-    LimitedBy.CPU: "CPU",
-    LimitedBy.VCPUS: "virtual processors",
-    LimitedBy.STORAGE: "storage",
-    LimitedBy.OTHER: "other",
-}
+_MIN_ROWS = 2
+_USUAL_ROWS = 4
+_MAX_ROWS = 8
+_EDGE = 3
 
 
 class OptionsPanel(Panel):
-    """The table of options. It remembers the selection by a row's wish, so that it outlasts a new calculation."""
+    """The options. It remembers the selection by a row's wish, so that it outlasts a new calculation."""
 
     selected = Signal()
     cancel_wanted = Signal()
+    add_wanted = Signal()
+    save_wanted = Signal()
+    try_wanted = Signal()
+    """Emitted for the selected option."""
 
     def __init__(self, answers: CapacityAnswers, parent: QWidget) -> None:
         super().__init__(parent)
         self._answers = answers
         self.wish: OptionWish | None = None
         """That of the selected row."""
-        self._shown: object = None
-        self.months = with_name(QComboBox(self), "months", tr("How long the cluster should last"))
-        self.months.addItems([months_text(months) for months in _MONTHS])
-        self.months.setCurrentIndex(_MONTHS.index(answers.question.months))
-        self.months.setToolTip(tr("hvgui proposes the smallest option of each kind that lasts this long."))
-        self.months.currentIndexChanged.connect(self._choose_months)
-        self.add = push_button(tr("Add an option..."), "add option", parent=self)
-        self.save = push_button(tr("Save report..."), "save capacity report", parent=self)
-        self.try_it = push_button(tr("Try in the lab"), "try option", parent=self)
-        set_role(self.try_it, "main")
-        self.table = self._make_table()
+        self._row_count = _USUAL_ROWS
+        """It stays while new options are tried, so that the page doesn't jump."""
+        self.table = OptionsTable(self)
+        self.table.itemSelectionChanged.connect(self._on_selection_changed)
+        self.table.try_wanted.connect(self._try)
         self.note = WrappedLabel("", self, role="small", name="option note")
         self.progress = ShareBar(self)
         self.progress.setFixedWidth(_PROGRESS_WIDTH)
         self.cancel = link_button(tr("Cancel"), "cancel capacity", self.cancel_wanted.emit)
         self.again = link_button(tr("Calculate again"), "calculate capacity", answers.ask_again)
         self.remove = link_button(tr("Remove this option"), "remove option", self._remove)
-        keep_space(self.add, self.save, self.try_it, self.cancel, self.again, self.remove)
-        title = Label(tr("Options for"), self, role="heading")
-        buttons = (self.progress, self.cancel, self.again, spring(), self.add, self.save, self.try_it)
-        head = hbox(title, self.months, *buttons, margins=(11, 4, 7, 4), spacing=8)
-        foot = hbox((self.note, 1), self.remove, margins=(11, 1, 11, 2))
-        foot.addStrut(self.cancel.sizeHint().height())
-        self.setLayout(vbox(head, self.table, foot, margins=1, spacing=0))
+        self.add = link_button(tr("Add an option..."), "add option", self.add_wanted.emit)
+        self.save = link_button(tr("Save report..."), "save capacity report", self.save_wanted.emit)
+        self.links = (self.cancel, self.again, self.remove, self.add, self.save)
+        keep_space(*self.links)
+        foot = hbox((self.note, 1), self.progress, *self.links, margins=(10, 2, 10, 0), spacing=16)
+        self.setLayout(vbox(self.table, foot, margins=_EDGE, spacing=0))
         self._progress_timer = timer("show progress of options", self, self._show_progress, _PROGRESS_MS)
-
-    def _make_table(self) -> QTreeWidget:
-        table = with_name(QTreeWidget(self), "capacity options", tr("Options"))
-        table.setHeaderLabels([tr(heading) for heading in OPTION_HEADINGS])
-        table.headerItem().setText(_ROOM_COLUMN, tr("Room for VMs (limit)"))
-        table.setRootIsDecorated(False)
-        table.setStyleSheet("QTreeView::item { padding: 0 5px; }")  # The cells begin below their headings.
-        table.setAllColumnsShowFocus(True)
-        table.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        header = table.header()
-        header.setStretchLastSection(False)
-        header.setSectionsMovable(False)
-        header.setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
-        header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
-        table.itemSelectionChanged.connect(self._on_selection_changed)
-        return table
 
     @property
     def option(self) -> CapacityOption | None:
@@ -109,20 +69,30 @@ class OptionsPanel(Panel):
         """Show the options. `applying`: the title of one that is being applied to the lab."""
         answers = self._answers
         option = self.option
-        self._fill()
+        self._fill(why_unchangeable)
         waiting = self._waiting_text(applying)
-        note = waiting
-        why_not = waiting or why_unchangeable
-        if option is not None:
-            note = note or self._note_of(option)
-            why_not = why_not or _why_not_tried(option)
-        self.note.setText(note)
+        self.note.setText(waiting if waiting or option is None else self._note_of(option))
         self.cancel.setVisible(answers.is_busy or bool(applying))
         self.again.setVisible(bool(answers.stopped) and not applying)
         self.remove.setVisible(option is not None and option.wish in answers.wishes)
-        _offer(self.try_it, why_not, tr("Applies the selected option to the lab. One Undo takes it back."))
-        _offer(self.save, waiting, tr("Saves the answers and the options as one page for a budget request."))
+        enable_unless(self.add, waiting if answers.report is None else "")
+        why_not_saved = waiting
+        if answers.has_pending_nights and not waiting:
+            why_not_saved = tr("The report needs the patch nights, which are still being calculated.")
+        enable_unless(self.save, why_not_saved, tr("Saves the answer and the options as a page for a budget request."))
+        self.save.setAccessibleDescription(self.save.toolTip())
         self._show_progress()
+
+    def fit_into(self, height: int) -> None:
+        """Show as many whole rows as the panel has room for at this height. The others scroll."""
+        table = self.table
+        around_rows = table.header().sizeHint().height()
+        if table.horizontalScrollBar().maximum():
+            around_rows += table.horizontalScrollBar().sizeHint().height()
+        foot_height = 2 + max(self.note.minimumHeight(), self.add.sizeHint().height())
+        fitting = (height - 2 * _EDGE - foot_height - around_rows) // table.row_height
+        rows = max(_MIN_ROWS, min(fitting, self._row_count, _MAX_ROWS))
+        table.setFixedHeight(around_rows + rows * table.row_height)
 
     def _waiting_text(self, applying: str) -> str:
         """Return why there are no options to use now, or an empty string."""
@@ -134,43 +104,25 @@ class OptionsPanel(Panel):
             return tr("Calculating...")
         return tr("Trying the options on copies of the lab...")
 
-    def resizeEvent(self, event: QResizeEvent) -> None:
-        """Spread the figures, so that they stay near their titles in a wide window."""
-        super().resizeEvent(event)
-        self.table.header().setMinimumSectionSize(self.width() // 9)
-
-    def _fill(self) -> None:
-        options = self._answers.options
+    def _fill(self, why_unchangeable: str) -> None:
+        answers = self._answers
+        options = answers.options
         table = self.table
-        height = table.fontMetrics().height() + 6
-        table.blockSignals(True)
-        if self._shown != (options, colors()):
-            self._shown = (options, colors())
-            table.clear()
-            table.addTopLevelItems([self._row(option, height) for option in options])
-        if (option := self.option) is not None and (item := table.topLevelItem(options.index(option))) is not None:
-            table.setCurrentItem(item)
-        table.blockSignals(False)
-        # While new options are tried, the table keeps its height, so that the page doesn't jump.
-        if options or not table.minimumHeight():
-            rows = min(max(_MIN_ROWS, len(options)), _MAX_ROWS)
-            table.setFixedHeight(table.header().sizeHint().height() + rows * height + 2)
-
-    def _row(self, option: CapacityOption, height: int) -> QTreeWidgetItem:
-        item = QTreeWidgetItem(list(option.cells))
-        item.setSizeHint(0, QSize(0, height))
-        item.setFont(1, semibold(self.table.font()))
-        if option.room is not None and option.room.is_known and not option.refused:
-            item.setText(_ROOM_COLUMN, _room_text(option.room))
-            item.setToolTip(_ROOM_COLUMN, "\n".join((*option.room.obstacles, option.room.why)))
-        if option.rating.is_trouble:
-            item.setForeground(1, QColor(colors().of(option.rating)))
-        return item
+        title = tr("Options to last {time}", time=months_text(answers.question.months))
+        pending_text = tr("not calculated") if answers.stopped else tr("calculating...")
+        with QSignalBlocker(table):
+            table.show_options(options, title, pending_text)
+            table.offer_trials(options, why_unchangeable)
+            if (option := self.option) is not None:
+                item = table.topLevelItem(options.index(option))
+                if item is not None and not item.isSelected():
+                    table.setCurrentItem(item)
+        self._row_count = len(options) or self._row_count
 
     def _note_of(self, option: CapacityOption) -> str:
         report = self._answers.report
         parts = []
-        is_title_cut = self.fontMetrics().horizontalAdvance(option.title) + 16 > self.table.columnWidth(0)
+        is_title_cut = self.fontMetrics().horizontalAdvance(option.title) + 20 > self.table.columnWidth(0)
         if is_title_cut:
             parts.append(f"{option.title}.")
         parts.append(option.refused)
@@ -178,17 +130,18 @@ class OptionsPanel(Panel):
             parts.append(tr("Range: {span}.", span=span))
         in_answer = [] if report is None else [remark.text for remark in report.answer.remarks]
         parts += [note for note in option.notes if note not in in_answer]
-        text = " ".join(filter(None, parts))
-        if not text and option.wish is None:
-            return tr("Select an option to see it in the chart.")
-        return text
+        if option.wish is None:
+            parts.append(tr("Select an option to see it in the chart."))
+        return " ".join(filter(None, parts))
 
     def _show_progress(self) -> None:
+        """The bar is for the rows, which take long in a large cluster. The nights show their progress in the table."""
+        is_waiting = self._answers.is_busy and not self._answers.options
         share = self._answers.fraction
-        self.progress.setVisible(self._answers.is_busy)
+        self.progress.setVisible(is_waiting)
         self.progress.show_share(share, Ink.ACCENT)
         self.progress.setAccessibleName(tr("{percent} % tried", percent=round(100 * share)))
-        if self._answers.is_busy:
+        if is_waiting:
             self._progress_timer.start()
 
     def _on_selection_changed(self) -> None:
@@ -196,32 +149,10 @@ class OptionsPanel(Panel):
             self.wish = self._answers.options[self.table.indexOfTopLevelItem(item)].wish
             self.selected.emit()
 
-    def _choose_months(self, index: int) -> None:
-        self._answers.choose(months=_MONTHS[index])
+    def _try(self, row: int) -> None:
+        self.wish = self._answers.options[row].wish
+        self.try_wanted.emit()
 
     def _remove(self) -> None:
         self.table.setFocus()
         self._answers.set_wishes(tuple(wish for wish in self._answers.wishes if wish != self.wish))
-
-
-def _room_text(room: VmRoom) -> str:
-    """Return the room with its limit, which explains why an option that adds something else gains no room."""
-    if room.obstacles and room.vms_once_fixed:
-        limit = tr(_LIMITS[room.limit_once_fixed])
-        text = tr("0, after a fix {count} ({limit})", count=f"{room.vms_once_fixed:,}", limit=limit)
-    else:
-        text = tr("{count} ({limit})", count=f"{room.vms:,}", limit=tr(_LIMITS[room.limited_by]))
-    return marked(text, room.is_assumed)
-
-
-def _why_not_tried(option: CapacityOption) -> str:
-    if option.wish is None:
-        return tr("Select an option first.")
-    if option.refused or option.stages:
-        return option.refused
-    return " ".join((tr("It can only be calculated."), *option.notes[:1]))
-
-
-def _offer(button: QPushButton, why_not: str, explanation: str) -> None:
-    enable_unless(button, why_not, explanation)
-    button.setAccessibleDescription(button.toolTip())

@@ -70,5 +70,5 @@ class CapacityTab(PageGround):
         self.page.show()
 
     def focusInEvent(self, event: QFocusEvent) -> None:
-        """Pass the focus on to the first card."""
-        self.page.cards[0].setFocus(event.reason())
+        """Pass the focus on to the first button."""
+        self.page.chart_panel.chosen_button.setFocus(event.reason())

@@ -1,0 +1,183 @@
+"""The table of Capacity's options. Each row has a link that tries it in the lab."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+
+from PySide6.QtCore import QSize, Signal
+from PySide6.QtGui import QColor, QResizeEvent
+from PySide6.QtWidgets import QHeaderView, QPushButton, QTreeWidget, QTreeWidgetItem, QWidget
+
+from hvgui.cluster.results.capacity import LimitedBy, VmRoom
+from hvgui.cluster.values.marks import marked
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.painting import semibold
+from hvgui.gui.style.theme import Colors, colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import enable_unless, link_button, with_name
+from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption
+
+_DATE_COLUMN = OPTION_HEADINGS.index("Lasts until")
+_ROOM_COLUMN = OPTION_HEADINGS.index("Room for VMs")
+NIGHT_COLUMN = OPTION_HEADINGS.index("Patch night")
+_LINK_COLUMN = len(OPTION_HEADINGS)
+_ROW_PADDING = 8
+_CELL_PADDING = 7
+_MIN_TITLE_LETTERS = 24
+_EXPLANATIONS = {
+    "Lasts until": "When the first thing runs out with this option.",
+    "Limited by": "What runs out first. VMs can be moved off a full volume, so the next limit is named too.",
+    "Room for VMs": "How many more VMs fit today. The parentheses say what keeps more from fitting.",
+    "Patch night": "How long it takes to patch all nodes, one after the other.",
+    "Core licenses": "How many core licenses of Windows Server Datacenter the nodes need.",
+}
+_LIMITS = {
+    LimitedBy.MEMORY: "memory",
+    LimitedBy.CPU: "CPU",
+    LimitedBy.VCPUS: "virtual processors",
+    LimitedBy.STORAGE: "storage",
+    LimitedBy.OTHER: "another limit",
+}
+_SHEET = """
+QTreeView, QHeaderView {{ background: transparent; }}
+QHeaderView::section {{ background: transparent; color: {muted}; font-weight: 400; padding: 3px 10px; }}
+QHeaderView::section:first {{ color: {text}; font-weight: 600; }}
+QTreeView::item {{ padding: 0 {padding}px; border-bottom: 1px solid {border}; }}
+QTreeView::item:selected {{ background: {blue_band}; }}
+QTreeView::item:selected:active {{ background: {selected}; }}
+"""
+
+
+class OptionsTable(QTreeWidget):
+    """The options, a row each. A row is updated in place, so that a link keeps the focus when a night arrives."""
+
+    try_wanted = Signal(int)
+    """Emitted with the number of the row."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        with_name(self, "capacity options", tr("Options"))
+        self.links: list[QPushButton] = []
+        """That of each row."""
+        self._scheme: Colors | None = None
+        self.setHeaderLabels([*map(tr, OPTION_HEADINGS), ""])
+        for heading, explanation in _EXPLANATIONS.items():
+            self.headerItem().setToolTip(OPTION_HEADINGS.index(heading), tr(explanation))
+        self.setRootIsDecorated(False)
+        self.setAllColumnsShowFocus(True)
+        self.header().setStretchLastSection(False)
+        self.header().setSectionsMovable(False)
+        self.header().setSectionResizeMode(QHeaderView.ResizeMode.Fixed)
+
+    @property
+    def row_height(self) -> int:
+        """The height of each row."""
+        return self.fontMetrics().height() + _ROW_PADDING
+
+    def show_options(self, options: Sequence[CapacityOption], title: str, pending_text: str) -> None:
+        """Show the rows. `pending_text` stands for a patch night that hasn't been simulated yet."""
+        if self._scheme != colors():
+            self._scheme = colors()
+            self.setStyleSheet(_SHEET.format(padding=_CELL_PADDING, **vars(colors())))
+        self.headerItem().setText(0, title)
+        if len(options) != self.topLevelItemCount():
+            self._make_rows(len(options))
+        for number, option in enumerate(options):
+            if (item := self.topLevelItem(number)) is not None:
+                self._fill_row(item, option, pending_text)
+        self._fit_columns()
+
+    def offer_trials(self, options: Sequence[CapacityOption], why_unchangeable: str) -> None:
+        """Enable the links of the options that can be tried."""
+        for link, option in zip(self.links, options, strict=True):
+            # The view shows each widget that it has, so the row without a change gets an empty one.
+            link.setText("" if option.wish is None else tr("Try in the lab"))
+            tip = tr("Applies this option to the lab. One Undo takes it back.")
+            enable_unless(link, why_unchangeable or _why_not_tried(option), tip)
+            link.setAccessibleName(tr("Try in the lab: {title}", title=option.title))
+            link.setAccessibleDescription(link.toolTip())
+
+    def _make_rows(self, count: int) -> None:
+        self.clear()
+        self.links = []
+        for number in range(count):
+            item = QTreeWidgetItem(self)
+            link = link_button("", "try option", partial(self.try_wanted.emit, number))
+            keep_space(link)
+            self.setItemWidget(item, _LINK_COLUMN, link)
+            self.links.append(link)
+
+    def _fill_row(self, item: QTreeWidgetItem, option: CapacityOption, pending_text: str) -> None:
+        scheme = colors()
+        texts = list(option.cells)
+        inks = [scheme.text] * len(texts)
+        room = option.room
+        if room is not None and room.is_known and not option.refused:
+            texts[_ROOM_COLUMN] = _room_text(room)
+            item.setToolTip(_ROOM_COLUMN, "\n".join((*room.obstacles, room.why)))
+        elif room is not None:
+            inks[_ROOM_COLUMN] = scheme.muted
+        if option.is_night_pending:
+            texts[NIGHT_COLUMN] = pending_text
+        if option.night_seconds is None:
+            inks[NIGHT_COLUMN] = scheme.muted
+        date_font = self.font()
+        if option.rating.is_trouble:
+            inks[_DATE_COLUMN] = scheme.of(option.rating)
+            date_font = semibold(date_font)
+        elif not option.nearest.is_known:
+            inks[_DATE_COLUMN] = scheme.muted
+        for column, (text, ink) in enumerate(zip(texts, inks, strict=True)):
+            item.setText(column, text)
+            item.setForeground(column, QColor(ink))
+        item.setFont(_DATE_COLUMN, date_font)
+        item.setToolTip(0, option.title)
+        item.setSizeHint(0, QSize(0, self.row_height))
+
+    def _fit_columns(self) -> None:
+        """Give each column what it needs, and spread the rest. The titles give way first."""
+        metrics = self.fontMetrics()
+        header = self.header()
+        widths = [max(self.sizeHintForColumn(column), header.sectionSizeHint(column)) for column in range(_LINK_COLUMN)]
+        # The columns must not move when the nights arrive.
+        longest_night = max(metrics.horizontalAdvance(text) for text in (tr("calculating..."), "10 h 00 min"))
+        widths[NIGHT_COLUMN] = max(widths[NIGHT_COLUMN], longest_night + 3 * _CELL_PADDING)
+        widths.append(metrics.horizontalAdvance(tr("Try in the lab")) + 3 * _CELL_PADDING)
+        titles = (item.text(0) for row in range(self.topLevelItemCount()) if (item := self.topLevelItem(row)))
+        longest_title = max(map(metrics.horizontalAdvance, titles), default=0)
+        widths[0] = max(widths[0], longest_title + 3 * _CELL_PADDING)
+        spare = self.viewport().width() - sum(widths)
+        if spare > 0:
+            share = spare // _LINK_COLUMN
+            widths[1:_LINK_COLUMN] = [width + share for width in widths[1:_LINK_COLUMN]]
+        narrowest_title = metrics.horizontalAdvance("n" * _MIN_TITLE_LETTERS)
+        widths[0] = max(narrowest_title, self.viewport().width() - sum(widths[1:]))
+        for column, width in enumerate(widths):
+            header.resizeSection(column, width)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        self._fit_columns()
+
+    def focusNextPrevChild(self, is_forward: bool) -> bool:
+        """Let Tab go through the links and on, and not from cell to cell."""
+        return QWidget.focusNextPrevChild(self, is_forward)
+
+
+def _room_text(room: VmRoom) -> str:
+    """Return the room with its limit, which explains why an option that adds something else gains no room."""
+    if room.obstacles and room.vms_once_fixed:
+        limit = tr(_LIMITS[room.limit_once_fixed])
+        text = tr("{count} after a fix ({limit})", count=f"{room.vms_once_fixed:,}", limit=limit)
+    else:
+        text = tr("{count} ({limit})", count=f"{room.vms:,}", limit=tr(_LIMITS[room.limited_by]))
+    return marked(text, room.is_assumed)
+
+
+def _why_not_tried(option: CapacityOption) -> str:
+    if option.wish is None:
+        return tr("This is the cluster as it is.")
+    if option.refused or option.stages:
+        return option.refused
+    return " ".join((tr("It can only be calculated."), *option.notes[:1]))

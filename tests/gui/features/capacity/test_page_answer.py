@@ -1,0 +1,68 @@
+"""The short answer of the Capacity tab says nothing better than the report, and loses nothing of it."""
+
+from __future__ import annotations
+
+from functools import cache
+from itertools import product
+
+import pytest
+
+from hvgui import Lab
+from hvgui.cluster.results.brief import Brief, Figure, sentences_of
+from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, SpareFor
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import VerdictValue
+from hvgui.gui.features.capacity.page_answer import page_answer
+from hvgui.lab.capacity.report import capacity_report
+
+pytestmark = pytest.mark.thorough
+
+
+@cache
+def _lab(sample: str) -> Lab:
+    return Lab.sample(sample)
+
+
+def _report(sample: str, question: CapacityQuestion = CapacityQuestion()) -> CapacityReport:  # noqa: B008
+    world = _lab(sample).world
+    return capacity_report(world.cluster, world.now_ns, question)
+
+
+def _words(brief: Brief) -> tuple[Rating, str, str]:
+    return brief.rating, brief.sentence, brief.outcome
+
+
+def test_sound_cluster_gets_a_headline_a_date_and_the_room() -> None:
+    report = _report("medium-business-3")
+    brief = page_answer(report)
+    assert _words(brief) == (Rating.GOOD, "Memory runs out first", "Until then, any one node can fail.")
+    date = Figure(report.runway.text, report.runway.range_text)
+    assert brief.figures == (date, Figure(str(report.room.vms), "more VMs like APP01"))
+
+
+def test_amber_date_says_what_it_falls_short_of() -> None:
+    brief = page_answer(_report("medium-business-3", CapacityQuestion(months=60)))
+    assert brief.rating is Rating.WARNING
+    assert brief.outcome.endswith("That is less than the 5 years that the cluster should last.")
+
+
+def test_volume_that_is_nearly_full_leads_and_the_failure_follows() -> None:
+    report = _report("inherited-cluster")
+    brief = page_answer(report, "A caveat.")
+    assert brief.sentence.startswith("The volume Files will be full by ")
+    assert brief.outcome == f"{report.verdict.sentence} A caveat."
+    assert [figure.label for figure in brief.figures] == ["Files will be full", "more VMs like APP10"]
+
+
+@pytest.mark.parametrize("sample", ["medium-business-3", "inherited-cluster", "small-business-2", "article-lab"])
+def test_no_question_makes_the_answer_better_than_the_report(sample: str) -> None:
+    for spare_for, percent in product(SpareFor, (None, 0.0, 300.0)):
+        report = _report(sample, CapacityQuestion(spare_for=spare_for, growth_percent=percent))
+        brief = page_answer(report)
+        assert (brief.rating, brief.remarks) == (report.answer.rating, report.answer.remarks)
+        lines = {line for detail in brief.details for line in detail.lines}
+        assert lines >= set(sentences_of(report.answer.summary))
+        if report.verdict is None or report.verdict.value is not VerdictValue.YES:
+            assert "Until then" not in brief.outcome
+        if not report.runway.is_known:
+            assert not any(figure.label.startswith("out of") for figure in brief.figures)
