@@ -9,7 +9,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.gaps import FactGap, Question
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
@@ -18,8 +18,8 @@ from hvgui.cluster.results.verdict import (
     Reason,
     ReasonCode,
 )
-from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
-from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.knowledge.gaps import doubts, doubts_on_moving, gap_clause
 from hvgui.cluster.rules.storage_access import offline_pool_luns
 from hvgui.lab.failures.verdicts import verdict_of_trial
 from hvgui.requests.core.problems import capitalized
@@ -27,12 +27,11 @@ from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 QUESTIONS_OF_KINDS = {
-    WhatIfKind.DRAIN: (Question.DRAIN,),
     WhatIfKind.LOAD: (Question.FAILOVER,),
     WhatIfKind.DRIVE: (Question.STORAGE,),
     WhatIfKind.NODE_AND_DRIVE: (Question.STORAGE, Question.FAILOVER, Question.QUORUM),
 }
-"""For the kinds of cases that get no verdict: the questions for which missing facts make their result uncertain."""
+"""For the cases without a verdict, other than drains: the questions for which missing facts make them uncertain."""
 
 
 def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOutcome:
@@ -45,7 +44,7 @@ def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOut
         if outcome.case.drive is not None and not outcome.refused:
             offline = {*outcome.offline_volumes, *offline_pool_luns(verdicts.cluster)}
             outcome = replace(outcome, offline_volumes=tuple(sorted(offline)))
-        gaps = doubts(verdicts.cluster, *QUESTIONS_OF_KINDS.get(outcome.case.kind, ()))
+        gaps = _doubts_on(verdicts.cluster, outcome.case)
         if gaps:
             return replace(outcome, doubt=gap_clause(verdicts.cluster, gaps[0]))
         return outcome
@@ -63,6 +62,14 @@ def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOut
         troubles.insert(0, _load_statement(verdicts.cluster, load))
         overloaded.update(load.nodes)
     return replace(outcome, verdict=verdict, troubles=tuple(troubles), overloaded=tuple(sorted(overloaded)))
+
+
+def _doubts_on(cluster: Cluster, case: WhatIfCase) -> tuple[FactGap, ...]:
+    """Return the doubts on a case that gets no verdict. Those on a drain are the same as in its own forecast."""
+    if case.kind is WhatIfKind.DRAIN:
+        leaving = {vm for node in case.nodes for vm in cluster.vms_on(node)}
+        return doubts_on_moving(cluster, leaving)
+    return doubts(cluster, *QUESTIONS_OF_KINDS.get(case.kind, ()))
 
 
 def _load_statement(cluster: Cluster, load: Reason) -> Statement:
