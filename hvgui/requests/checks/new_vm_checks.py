@@ -403,9 +403,14 @@ def first_start_warnings(cluster: Cluster, machine: VirtualMachine) -> Iterator[
 
 def _room_problems(cluster: Cluster, machine: VirtualMachine, *, will_start: bool) -> Iterator[Problem]:
     for place in needs_by_place(cluster, machine):
-        has_memory_file = place == memory_file_place(cluster, machine)
-        memory_bytes = first_memory_file_bytes(cluster.profile, machine, will_start=will_start and has_memory_file)
+        memory_bytes = _memory_file_bytes_in(cluster, machine, place, will_start=will_start)
         yield from fit_problems(cluster, machine, place, 0, growth_ahead(cluster, place), memory_bytes=memory_bytes)
+
+
+def _memory_file_bytes_in(cluster: Cluster, machine: VirtualMachine, place: StoragePlace, *, will_start: bool) -> int:
+    if place != memory_file_place(cluster, machine):
+        return 0
+    return first_memory_file_bytes(cluster.profile, machine, will_start=will_start)
 
 
 def fit_problems(
@@ -419,7 +424,7 @@ def fit_problems(
 ) -> Iterator[Problem]:
     """Check that the VM's files fit a place after `taken_bytes` of others. Warn if its disks could outgrow it.
 
-    `memory_bytes`: the memory file that its start adds there. `first_start_warnings` tells if that doesn't fit.
+    `memory_bytes`: the memory files that starts add there. `first_start_warnings` tells if its own doesn't fit.
     """
     needed_bytes = needs_by_place(cluster, machine)[place]
     if lack := shortage(cluster, place, needed_bytes, taken_bytes):
@@ -461,14 +466,16 @@ def next_id(cluster: Cluster) -> VmId:
 class Arrivals:
     """Checks new VMs in order, and tracks the resources that the earlier ones use."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, *, will_start: bool = False) -> None:
         self._cluster = cluster
+        self._will_start = will_start
         self._names = {vm.name.casefold() for vm in cluster.vms.values()}
         self._roles = taken_roles(cluster)
         self._guids = {vm.guid.lower() for vm in cluster.vms.values()}
         self._files: set[DiskKey] = files_of(cluster)
         self._macs = macs_left(cluster)
         self._taken_bytes = Counter[StoragePlace]()
+        self._memory_file_bytes = Counter[StoragePlace]()
         self._growth_bytes: dict[StoragePlace, int] = {}
         self._problems_by_shape: dict[tuple[object, ...], tuple[Problem, ...]] = {}
         self._originals: dict[str, str] = {}
@@ -527,8 +534,15 @@ class Arrivals:
                 yield no_way(cluster, machine.owner, home)
         for place in needs_by_place(cluster, machine):
             if place.exists_in(cluster):
-                yield from fit_problems(cluster, machine, place, self._taken_bytes[place], self._growth_in(place))
+                yield from self._fit_problems(machine, place)
         yield from _vm_limit_problems(cluster, len(cluster.vms) + self.count)
+
+    def _fit_problems(self, machine: VirtualMachine, place: StoragePlace) -> Iterator[Problem]:
+        cluster = self._cluster
+        own_bytes = _memory_file_bytes_in(cluster, machine, place, will_start=self._will_start)
+        memory_bytes = self._memory_file_bytes[place] + own_bytes
+        taken_bytes = self._taken_bytes[place]
+        return fit_problems(cluster, machine, place, taken_bytes, self._growth_in(place), memory_bytes=memory_bytes)
 
     def _original_of(self, machine: VirtualMachine) -> str:
         """Return the first VM with the same installation of its guest, an existing or a new one."""
@@ -549,6 +563,8 @@ class Arrivals:
                 self._lun_owners[volume, lun] = machine.owner
         for place, needed_bytes in needs_by_place(self._cluster, machine).items():
             self._taken_bytes[place] += needed_bytes
+            memory_bytes = _memory_file_bytes_in(self._cluster, machine, place, will_start=self._will_start)
+            self._memory_file_bytes[place] += memory_bytes
             self._growth_bytes[place] = self._growth_in(place) + growth_in(self._cluster, machine, place)
 
     def _growth_in(self, place: StoragePlace) -> int:

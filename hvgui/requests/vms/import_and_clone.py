@@ -299,7 +299,8 @@ def _state_problem(cluster: Cluster | None, vm: VirtualMachine, verb: str, may_r
 
 
 def _arrival_problems(cluster: Cluster, incoming: IncomingVm) -> tuple[Problem, ...]:
-    return import_problems(cluster, incoming, machine_problems(cluster, incoming.vm))
+    as_new_vm = machine_problems(cluster, incoming.vm, will_start=incoming.then_start)
+    return import_problems(cluster, incoming, as_new_vm)
 
 
 def _without_made_up_paths(cluster: Cluster, machine: VirtualMachine) -> VirtualMachine:

@@ -14,7 +14,7 @@ from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.vms.import_vm.choices import node_choices
 from hvgui.gui.features.vms.import_vm.names import first_free, names_of
@@ -23,6 +23,7 @@ from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlan, CopyPla
 from hvgui.gui.widgets.host_rating import target_row
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.core.problems import is_unknown
+from space_labs import cluster_with, guest_of
 from storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
 from withheld_facts import cluster_of, sound_inventory, with_failed_query
 
@@ -130,3 +131,15 @@ def test_plan_has_the_unknowns_of_its_request(query: str, key: str) -> None:
     unknowns = set(filter(is_unknown, request.check(cluster)))
     assert unknowns
     assert set(filter(is_unknown, plan.warnings)) == unknowns
+
+
+@pytest.mark.parametrize("then_start", [False, True])
+def test_space_that_will_be_free_is_without_the_memory_files_of_started_copies(then_start: bool) -> None:
+    cluster = cluster_with(guest_of(0, 20), guest_of(1, 900, VOLUME2))
+    original = cluster.vms[VmId(0)]
+    choices = CopyChoices((original,), names_of("C##", 2), place=StoragePlace(VOLUME2), then_start=then_start)
+    first, second = _plan(cluster, choices).copies
+    taken_bytes = 20 * GIB if then_start else original.disks[0].file_bytes
+    for count, problems in ((1, first.request.check(cluster)), (1, first.problems), (2, second.problems)):
+        (warning,) = (problem for problem in problems if problem.code == "overcommitted")
+        assert f"only {format_bytes(124 * GIB - count * taken_bytes)} will be free" in warning.message

@@ -172,7 +172,7 @@ class CopyPlanning:
             self.plan = CopyPlan(self._choices, refusals=(Problem("refused", str(error)),))
 
     def _plan_all(self) -> Iterator[None]:
-        arrivals = Arrivals(self._cluster)
+        arrivals = Arrivals(self._cluster, will_start=self._choices.then_start)
         yield
         names = self._choices.names or ("",)
         first_targets: tuple[Target, ...] = ()
