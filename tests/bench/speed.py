@@ -325,7 +325,8 @@ def caption(asked: argparse.Namespace) -> str:
     """Return the sentences that say what was compared, and on which hardware."""
     usual = (
         f"`{BASELINE}` (`{STORM_BASELINE}` for live migrations at once, `{COPY_BASELINE}` for copies, "
-        f"`{FORECAST_BASELINE}` for first forecasts, `{PLAN_BASELINE}` for the plan)"
+        f"`{FORECAST_BASELINE}` for first forecasts, `{PLAN_BASELINE}` for the plan, "
+        f"`{CAPACITY_BASELINE}` for Capacity, frames and imports)"
     )
     before = f"`{asked.against}`" if asked.against else usual
     after = f"commit `{asked.commit}`" if asked.commit else "this version"
