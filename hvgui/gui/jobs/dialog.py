@@ -13,6 +13,7 @@ from PySide6.QtWidgets import QWidget
 from shiboken6 import isValid
 
 from hvgui.cluster.results.brief import Brief, Detail
+from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
@@ -157,10 +158,13 @@ class JobDialog(GraphDialog, Generic[J]):
         view = self.context.cluster_view
         if not self.job.makes_room or view is None:
             return self.job.next_step()
-        basis = (self.job.ended_ns, self.job.draft.requests, len(view.incidents.unavailable))
+        harm = self.job.harm() or NO_HARM
+        short_of_room = {entry.vm for entry in harm.vms if entry.kind.is_from_before}
+        basis = (self.job.ended_ns, self.job.draft.requests, len(view.incidents.unavailable), short_of_room)
         if basis != self._resuming_basis:
             self._resuming_basis = basis
-            self._resuming = resuming_vms(self.job.cluster, view.incidents.unavailable)
+            candidates = (vm for vm in view.incidents.unavailable if vm not in short_of_room)
+            self._resuming = resuming_vms(self.job.cluster, candidates)
         return self._resuming
 
     def keyPressEvent(self, event: QKeyEvent) -> None:

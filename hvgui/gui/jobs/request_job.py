@@ -157,7 +157,14 @@ class RequestJob(Job[Draft]):
         metrics = tuple(dict.fromkeys((BytesLeft(), *(metric for view in self.views() for metric in view.metrics))))
         if self.phase is JobPhase.DRAFTING:
             requests = self.draft.requests
-            return PreviewQuestion(requests, metrics, self.vms, assesses=bool(requests), relieved=self.relieved_place)
+            return PreviewQuestion(
+                requests,
+                metrics,
+                self.vms,
+                assesses=bool(requests),
+                relieved=self.relieved_place,
+                makes_room=self.makes_room,
+            )
         if self.phase is JobPhase.RUNNING and self.backend.is_simulated:
             works = (*(part.work for part in self.parts), *self.later_tasks())
             awaited = tuple(work.id for work in works if work is not None)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 
 from msgspec.structs import replace
@@ -9,23 +11,28 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.harm import SECONDS_AFTER_JOB, Harm, HarmKind, VmHarm
-from hvgui.cluster.rules.volume_space import StoragePlace, known_room
+from hvgui.cluster.rules.volume_space import StoragePlace, known_room, places_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, World
+from hvgui.engine.storage.growth import growing_disks
 from hvgui.lab.forecasts.harm_watch import UnwatchedRecorder
 from hvgui.requests.checks.storage_checks import full_place
 from hvgui.requests.vms.lifecycle import ResumeVm
 
 
 class PausedVmsTrial:
-    """Make it before the requests, and call `note_end` as soon as they have ended."""
+    """Make it before the requests, and call `note_end` as soon as they have ended.
 
-    def __init__(self, cluster: Cluster, place: StoragePlace) -> None:
-        self._place = place
-        self._paused = [vm for vm in place.vms_in(cluster) if _is_paused_for_space(cluster, cluster.vms[vm])]
+    It tries all paused VMs that have room by then. Those that still have none only count in `place`, for which the
+    requests are meant.
+    """
+
+    def __init__(self, cluster: Cluster, place: StoragePlace | None) -> None:
+        self._paused = sorted(vm.id for vm in cluster.vms.values() if _is_paused_for_space(cluster, vm))
+        self._meant = set() if place is None else set(place.vms_in(cluster))
         self._trial: World | None = None
 
     def note_end(self, world: World) -> None:
@@ -38,29 +45,51 @@ class PausedVmsTrial:
         world = self._trial
         if world is None:
             return harm
-        paused = [vm for vm in self._paused if vm in world.cluster.vms]
-        entries = list(self._staying_paused(world, paused))
-        staying = {entry.vm for entry in entries}
-        freed = [vm for vm in paused if vm not in staying]
-        room_bytes = known_room(world.cluster, self._place)
+        entries = list(harm.vms)
+        freed: list[VmId] = []
+        for vm in self._paused:
+            if vm not in world.cluster.vms:
+                continue
+            still_full = full_place(world.cluster, world.cluster.vms[vm])
+            if not still_full:
+                freed.append(vm)
+            elif vm in self._meant:
+                # It names no volume to extend, because more space in the job's own wouldn't help.
+                cause = f"There is still no room on {still_full}."
+                entries.append(VmHarm(vm, world.cluster.vms[vm].name, HarmKind.STILL_PAUSED, world.now_ns, None, cause))
+        if not freed:
+            return harm.with_vms(entries)
+
+        at_end = world.cluster.fork()
         resumed = [vm for vm in freed if world.cluster.vms[vm].lacks_room and _resumes(world, vm)]
         until_ns = world.now_ns + nanoseconds(SECONDS_AFTER_JOB)
         is_complete = run.advance_to(world, until_ns, UnwatchedRecorder(), is_late)
         again = [vm for vm in freed if _is_paused_for_space(world.cluster, world.cluster.vms[vm])]
-        cause = _too_little_text(len(again), room_bytes)
-        entries += (self._entry(world, vm, HarmKind.PAUSE_AGAIN, cause) for vm in again)
+        entries += _pausing_again(world, again, at_end)
         resumable = tuple(sorted(set(resumed).difference(again)))
         harm = replace(harm, resumable=resumable, is_complete=harm.is_complete and is_complete)
-        return harm.with_vms((*harm.vms, *entries))
+        return harm.with_vms(entries)
 
-    def _staying_paused(self, world: World, paused: Sequence[VmId]) -> Iterator[VmHarm]:
-        for vm in paused:
-            if still_full := full_place(world.cluster, world.cluster.vms[vm]):
-                entry = self._entry(world, vm, HarmKind.STILL_PAUSED, f"There is still no room on {still_full}.")
-                yield replace(entry, full_volume=None)  # More space here wouldn't help.
 
-    def _entry(self, world: World, vm: VmId, kind: HarmKind, cause: str) -> VmHarm:
-        return VmHarm(vm, world.cluster.vms[vm].name, kind, world.now_ns, None, cause, full_volume=self._place.volume)
+def _pausing_again(world: World, vms: Sequence[VmId], at_end: Cluster) -> Iterator[VmHarm]:
+    """Yield an entry for each VM, with the room that its place had `at_end` of the job."""
+    cluster = world.cluster
+    by_place: defaultdict[StoragePlace, list[VmId]] = defaultdict(list)
+    for vm in vms:
+        by_place[_fullest_place(cluster, cluster.vms[vm])].append(vm)
+    for place, there in by_place.items():
+        cause = _too_little_text(len(there), known_room(at_end, place))
+        for vm in there:
+            name = cluster.vms[vm].name
+            yield VmHarm(vm, name, HarmKind.PAUSE_AGAIN, world.now_ns, None, cause, full_volume=place.volume)
+
+
+def _fullest_place(cluster: Cluster, vm: VirtualMachine) -> StoragePlace:
+    def room_bytes(place: StoragePlace) -> float:
+        known_bytes = known_room(cluster, place)
+        return math.inf if known_bytes is None else known_bytes
+
+    return min(places_of(cluster, growing_disks(vm)), key=room_bytes, default=StoragePlace())
 
 
 def _is_paused_for_space(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -54,3 +54,17 @@ def test_vm_stays_paused_if_it_gets_no_room():
 
 def test_paused_vm_of_another_volume_is_not_counted():
     assert _harm(_paused_world(), ExtendVolume(VOLUME2, 2 * TIB), VOLUME2).rating is Rating.GOOD
+
+
+def _harm_of_any_job(world, request):
+    return preview(world, PreviewQuestion((request,), (), min_seconds=0.0, seconds_after=0.0, makes_room=True)).harm
+
+
+def test_job_that_names_no_place_is_tried_the_same_way():
+    for size_bytes in (TIB + GIB, 2 * TIB):
+        request = ExtendVolume(VOLUME1, size_bytes)
+        assert _harm_of_any_job(_paused_world(), request) == _harm(_paused_world(), request)
+
+
+def test_job_that_names_no_place_is_not_blamed_for_vms_that_stay_paused():
+    assert _harm_of_any_job(_paused_world(), ExtendVolume(VOLUME2, 2 * TIB)).rating is Rating.GOOD

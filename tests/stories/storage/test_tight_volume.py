@@ -60,6 +60,23 @@ def test_extension_says_whether_the_paused_vm_would_pause_again(qtbot, furnished
     qtbot.waitUntil(lambda: blue_buttons(dialog) == ["Resume VM00"])
 
 
+@pytest.mark.parametrize(("growth", "next_step"), [(MIB, "Resume VM00"), (40 * MIB, "Extend Volume1...")])
+def test_move_only_offers_to_resume_a_vm_for_which_it_frees_enough(qtbot, furnished, growth, next_step):
+    cluster = cluster_with(guest_of(0, 1018, growth=float(growth)), guest_of(1, 6))
+    user = Newcomer(qtbot, furnished(cluster.record()))
+    user.holds_clock()
+    user.skips_to(130 * NANOSECONDS)
+    dialog = _opened(user.app, vm_ref(1), "vm.move-storage")
+    if next_step.startswith("Resume"):
+        _until_answer(qtbot, dialog, Rating.GOOD, "Volume2")
+    else:
+        _until_answer(qtbot, dialog, Rating.BAD, "VM00 would pause again")
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.RUNNING)
+    user.skips_until(lambda: dialog.job.phase is JobPhase.DONE, 60)
+    qtbot.waitUntil(lambda: blue_buttons(dialog) == [next_step])
+
+
 def test_space_of_a_san_is_only_counted_and_an_unread_size_is_gray(qtbot, furnished, tmp_path):
     inventory = barely_read()
     del inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"]

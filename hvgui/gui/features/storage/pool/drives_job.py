@@ -121,7 +121,7 @@ class DrivesJob(RequestJob):
 
     def question(self) -> PreviewQuestion | None:
         if self.phase is JobPhase.DRAFTING:
-            return PreviewQuestion(self.draft.requests, (PoolBytesLeft(),))
+            return PreviewQuestion(self.draft.requests, (PoolBytesLeft(),), makes_room=self.makes_room)
         if self.phase is JobPhase.RUNNING:
             return PreviewQuestion((), (PoolBytesLeft(),))
         return None
