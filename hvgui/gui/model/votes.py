@@ -87,6 +87,8 @@ class VoteCount:
     tone: Rating
     explanation: str = ""
     """Why the votes aren't known, and what to do."""
+    witness_host: str = ""
+    """The node whose failure stops the cluster, because the witness is lost with it."""
 
 
 def count_votes(cluster: Cluster, status: QuorumStatus) -> VoteCount:
@@ -114,7 +116,11 @@ def count_votes(cluster: Cluster, status: QuorumStatus) -> VoteCount:
         sentence = statement.sentence
     is_at_risk = statement.rating is Rating.WARNING and not status.forced and _stops_with_one_node(cluster, status)
     rating = Rating.BAD if is_at_risk else statement.rating
-    return VoteCount(status, tuple(ballots), sentence, rating)
+    if rating is Rating.GOOD and is_unanswered(cluster):
+        explanation = tr("The cluster doesn't answer, so these are the votes that were last read.")
+        return VoteCount(status, tuple(ballots), tr("The votes aren't known."), Rating.UNKNOWN, explanation)
+    witness_host = "" if statement.node is None else cluster.nodes[statement.node].name
+    return VoteCount(status, tuple(ballots), sentence, rating, witness_host=witness_host)
 
 
 def _as_unread(ballot: Ballot) -> Ballot:

@@ -55,6 +55,7 @@ QToolButton[role="choice"] { color: $accent; font-weight: 600; }
 QToolButton::menu-indicator { image: none; }
 
 QTreeView, QTableView, QListView, QPlainTextEdit, QTextBrowser { background: $base; border: none; }
+QWidget#validation QTreeView, QTreeView#survival { background: transparent; }
 QDialog QTreeView, QDialog QListView { border: 1px solid $border; border-radius: 5px; }
 QListView[role="cards"] { background: transparent; border: none; }
 QScrollBar:vertical { background: $base; width: 11px; margin: 0; }

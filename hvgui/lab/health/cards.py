@@ -23,6 +23,7 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
@@ -34,6 +35,7 @@ from hvgui.cluster.rules.knowledge.figures import (
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, open_faults
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import Loss, outlook
+from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage_access import offline_pool_luns
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names, plural
@@ -203,12 +205,18 @@ def _night_card(evidence: HealthEvidence) -> HealthCard:
     if tried is None:
         return _night_card_without_night(evidence)
     if tried.night.stopped:
-        return HealthCard(
-            "patch-night", _NIGHT_QUESTION, Rating.BAD, "It can't be completed", "Plan maintenance shows why"
-        )
+        return _card_of_stopped_night(evidence.cluster)
     rating, answer = _worst_of_night(evidence, tried)
     detail = marked(f"Takes {about(tried.night.seconds)}", are_times_assumed(evidence.cluster))
     return HealthCard("patch-night", _NIGHT_QUESTION, rating, answer, detail)
+
+
+def _card_of_stopped_night(cluster: Cluster) -> HealthCard:
+    if not source_of(cluster, Topic.NODES).is_known:
+        # The real cluster may have the node that the night lacks.
+        return HealthCard("patch-night", _NIGHT_QUESTION, Rating.UNKNOWN, "Unknown", "Not all nodes are known")
+    detail = "The cluster has only one node" if len(members(cluster)) == 1 else "Plan maintenance shows why"
+    return HealthCard("patch-night", _NIGHT_QUESTION, Rating.BAD, "Patching stops early", detail)
 
 
 def night_card_by_harm(evidence: HealthEvidence) -> HealthCard | None:
@@ -287,7 +295,12 @@ def night_findings(evidence: HealthEvidence, others: Collection[HealthFinding]) 
         return
     fix = HealthFix("Try the ways out in Plan maintenance.")
     objects = (of_cluster(evidence.cluster),)
-    if tried.night.stopped and kinds.isdisjoint(("drive-failed", "pool", "vm-too-large", "volume-full")):
+    are_nodes_known = source_of(evidence.cluster, Topic.NODES).is_known
+    if (
+        tried.night.stopped
+        and are_nodes_known
+        and kinds.isdisjoint(("drive-failed", "pool", "vm-too-large", "volume-full"))
+    ):
         title = "A patch night can't be completed"
         yield HealthFinding(
             "patch-night:stops", WARNING, title, tried.night.stopped, objects, fix, Urgency.IN_MAINTENANCE

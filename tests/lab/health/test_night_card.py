@@ -52,3 +52,13 @@ def test_card_is_not_green_on_assumed_values(monkeypatch):
     for vm in list(lab.vms):
         lab.ask("set-failover-policy", vm=vm, priority="medium")
     assert _shown_card(lab).rating is Rating.UNKNOWN
+
+
+def test_night_of_a_list_of_vms_is_unknown_because_its_one_node_is_a_guess(tmp_path):
+    path = tmp_path / "list.json"
+    path.write_text('[{"Name": "A", "MemoryStartup": 4294967296, "State": "Running"}]', encoding="utf-8")
+    report = check_health(Lab.load(path).world)
+    for cards in (report.cards, report.shown_cards):
+        (card,) = (card for card in cards if card.key == "patch-night")
+        assert (card.rating, card.answer) == (Rating.UNKNOWN, "Unknown")
+    assert report.finding("patch-night:stops") is None

@@ -78,7 +78,7 @@ def _crash(qtbot: QtBot, app: Application, node: int) -> None:
 def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, tab = cluster_of(app), _quorum_tab(app)
-    assert tab.banner.words.text() == "3 of 3 votes, and 1 more vote can be lost."
+    assert tab.banner.words.text() == "The cluster can lose 1 vote"
     tab.diagram.setFocus()
     for _ in range(3):
         qtbot.keyClick(tab.diagram, Qt.Key.Key_Right)
@@ -90,7 +90,7 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
     app.session.set_speed(0.01)  # The dialog starts the clock, and the crash is soon detected.
     press(qtbot, dialog)
     dialog.reject()
-    qtbot.waitUntil(lambda: "if one more is lost" in tab.banner.words.accessibleName())
+    qtbot.waitUntil(lambda: tab.banner.words.text() == "No vote to spare")
     qtbot.waitUntil(lambda: tab.diagram.ballots[2].state == "Down, not detected yet")
     _play(app)
     qtbot.waitUntil(lambda: cluster.vms[VmId(2)].state is VmState.RUNNING)
@@ -111,7 +111,8 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.ISOLATED)
     assert cluster.vms[VmId(0)].state is VmState.CRITICAL
     tab = _quorum_tab(app)
-    qtbot.waitUntil(lambda: tab.banner.words.text().startswith("TEST has stopped: 1 of 3 votes"))
+    qtbot.waitUntil(lambda: tab.banner.words.text() == "TEST has stopped")
+    qtbot.waitUntil(lambda: tab.banner.figure_row.figures[0].value == "1 of 3")
     run_command(app, "cluster.settings#quorum")
     page = visible_page(app, "quorum settings")
     assert "no quorum" in label_text(page, "reason")

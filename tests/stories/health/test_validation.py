@@ -23,6 +23,7 @@ from hvgui.gui.model.labels.validation import VERDICTS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets import validation_work
+from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, last_report, report_path
 from hvgui.requests.nodes.failures import CrashNode
@@ -88,7 +89,8 @@ def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished:
     app = furnished(_broken())
     panel = _opened(qtbot, app)
     report = _report(qtbot, panel)
-    assert panel.conclusion.text().startswith("Some tests failed.")
+    assert (panel.banner.words.text(), panel.banner.property("tone")) == ("Some tests failed", "bad")
+    assert panel.map.verdicts == {result.id: result.verdict for result in report.results}
     assert not panel.stop.isVisible()
     troubles = [result.verdict for result in report.results if result.verdict in (Verdict.FAILED, Verdict.WARNING)]
     worst_first = [VERDICTS[verdict] for verdict in sorted(troubles, key=GRAVEST_FIRST.index)]
@@ -96,17 +98,21 @@ def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished:
     groups = panel.results.groups.values()
     assert not any(group.isExpanded() for group in groups)
     assert len(troubles) + sum(group.childCount() for group in groups) == len(ALL_TESTS)
-    assert "different system drive letters" in panel.full_text.text()
     tree, finding = panel.results.tree, panel.results.tree.currentItem()
+    assert "different system drive letters" in finding.text(0)
     lines = tree.fontMetrics().horizontalAdvance(finding.text(0)) // tree.visualItemRect(finding).width() + 1
     assert tree.visualItemRect(finding).height() >= lines * tree.fontMetrics().height() > tree.fontMetrics().height()
+    passed = next(result for result in report.results if result.verdict is Verdict.SUCCESS)
+    qtbot.mouseClick(panel.map, Qt.MouseButton.LeftButton, pos=panel.map.place_of(passed.id).center().toPoint())
+    assert (tree.currentItem().text(0), panel.about.text()) == (passed.title, passed.about)
     qtbot.mouseClick(panel.view, Qt.MouseButton.LeftButton)
     (opened,) = browser.opened
     assert "NODE2 isn&#39;t joined to a domain" in Path(opened).read_text(encoding="utf-8")
 
     # Results are never shown as those of a lab that has changed since.
     app.bridge.submit(CrashNode(NodeId(0)))
-    qtbot.waitUntil(lambda: panel.conclusion.text() == "The lab has changed since these tests.")
+    qtbot.waitUntil(lambda: panel.banner.words.text() == "The lab has changed since these tests")
+    assert panel.banner.property("unknown")
     buttons = app.window.panes.details.health.page.switch.buttons
     buttons[HealthPart.VOTES].click()
     assert not panel.isVisible()
@@ -144,13 +150,13 @@ def test_tests_and_disks_in_use_are_selected_by_keyboard_alone(qtbot: QtBot, fur
     panel = _opened(qtbot, furnished(first_lab()))
     skipping = _report(qtbot, panel)
     tree = panel.selection.tree
-    qtbot.keyClick(panel.results.tree, Qt.Key.Key_Tab, Qt.KeyboardModifier.ShiftModifier)
-    assert tree.hasFocus()
+    qtbot.keyClick(panel.choose, Qt.Key.Key_Return)
+    assert panel.window().focusWidget() is tree and not panel.map.isVisible()
     for key in (Qt.Key.Key_Space, Qt.Key.Key_Down) * len(Category):
         qtbot.keyClick(tree, key)
     assert not panel.again.isEnabled()
     assert "No tests are selected" in panel.again.toolTip()
-    assert "takes it and its virtual machines offline" in panel.full_text.text()
+    assert "takes it and its virtual machines offline" in panel.about.text()
     for key in (Qt.Key.Key_Space, Qt.Key.Key_S, Qt.Key.Key_Space):
         qtbot.keyClick(tree, key)
     qtbot.keyClick(panel.again, Qt.Key.Key_Return)
@@ -161,6 +167,28 @@ def test_tests_and_disks_in_use_are_selected_by_keyboard_alone(qtbot: QtBot, fur
         result.verdict is Verdict.SUCCESS for result in skipping.results if result.category is Category.STORAGE
     )
     assert "Only some of the tests" in panel.banner.outcome.text()
+    assert panel.banner.property("unknown") and panel.map.isVisible()
+
+
+@pytest.mark.thorough
+def test_arrow_keys_go_through_the_parts_whose_buttons_stay_in_place(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(first_lab())
+    app.window.activateWindow()
+    app.window.panes.show_tab(Ref(Kind.CLUSTER), "health")
+    page, line = app.window.panes.details.health.page, app.window.panes.page.status_line
+    page.switch.buttons[HealthPart.FINDINGS].setFocus()
+    qtbot.wait_for_answers()
+    place = page.switch.mapTo(app.window, QPoint())
+    for part in list(HealthPart)[1:]:
+        qtbot.keyClick(app.window.focusWidget(), Qt.Key.Key_Right)
+        qtbot.wait_for_answers()
+        assert (page.part, page.switch.mapTo(app.window, QPoint())) == (part, place)
+        assert sum(banner.isVisible() for banner in page.findChildren(MessageBanner)) == 1
+        assert not line.isVisible()
+
+    # A failure is no second answer, so it's shown above any part.
+    app.bridge.submit(CrashNode(NodeId(0)))
+    qtbot.waitUntil(lambda: line.isVisible() and "NODE1" in line.sentence)
 
 
 def test_cancel_marks_remaining_tests_as_canceled(
@@ -169,7 +197,7 @@ def test_cancel_marks_remaining_tests_as_canceled(
     app = furnished(first_lab())
     _wait_for_cancel_at_the_third_test(monkeypatch)
     panel = _opened(qtbot, app)
-    qtbot.waitUntil(lambda: panel.bar.value() == 2)
+    qtbot.waitUntil(lambda: len(panel.map.verdicts) == 2)
     for button in (panel.again, panel.view, panel.save):
         assert (button.isEnabled(), button.toolTip()) == (False, "The tests are running.")
     qtbot.mouseClick(panel.stop, Qt.MouseButton.LeftButton)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.translate import counted, tr
@@ -25,12 +27,23 @@ def health_brief(report: HealthReport | None, *, is_outdated: bool) -> Brief:
         return _of_trouble(report)
     if is_outdated or not report.is_complete:
         return Brief(tr("Checking the cluster..."))
+    if report.has_open_question:
+        reason = tr("Some facts weren't read, and they could change that.")
+        figures = _figures(report) or (Figure("0", tr("open findings")),)
+        return Brief(tr("Nothing serious is known"), Rating.UNKNOWN, outcome=reason, figures=figures)
     return Brief(report.verdict_in_lab.removesuffix("."), report.rating, figures=_figures(report))
+
+
+def with_caveat(brief: Brief, caveat: str) -> Brief:
+    """Return the answer of another part. It isn't green while the real cluster has findings that the lab doesn't."""
+    if caveat and brief.rating is Rating.GOOD:
+        return replace(brief, rating=Rating.WARNING, outcome=caveat)
+    return brief
 
 
 def _of_trouble(report: HealthReport) -> Brief:
     template = "{cluster} has critical findings" if report.rating is Rating.BAD else "{cluster} needs attention"
-    advice = tr("Begin with the first: {title}.", title=report.open_findings[0].title)
+    advice = tr("Most urgent: {title}.", title=report.open_findings[0].title)
     return Brief(tr(template, cluster=report.cluster), report.rating, outcome=advice, figures=_figures(report))
 
 

@@ -21,7 +21,7 @@ from hvgui.requests.health.report import HealthReport, HealthSeverity
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.features.health.page import HealthPage
-    from hvgui.gui.features.health.votes_panel import VoteDiagram
+    from hvgui.gui.features.health.vote_diagram import VoteDiagram
     from hvgui.gui.model.cluster_view import ClusterView
 
 _MAX_COUNT = 99

@@ -20,7 +20,7 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import quorum_status, shown_quorum_status, with_assigned_votes
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.health.votes_panel import lay_out as lay_out_votes
+from hvgui.gui.features.health.vote_diagram import lay_out as lay_out_votes
 from hvgui.gui.features.network.map_layout import lay_out, rail_segments
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.consequences import rated_consequences, stops_nodes

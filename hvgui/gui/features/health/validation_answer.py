@@ -1,0 +1,54 @@
+"""The answer above Validate: whether the tests passed, with the numbers of their results."""
+
+from __future__ import annotations
+
+from hvgui.cluster.results.brief import Brief, Figure, sentences_of
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.validation import ValidationReport, Verdict
+from hvgui.gui.model.labels.validation import TONES
+from hvgui.gui.style.translate import tr
+
+_HEADLINES = {
+    Verdict.FAILED: "Some tests failed",
+    Verdict.WARNING: "Some tests have warnings",
+    Verdict.SUCCESS: "No test found a problem",
+    Verdict.CANCELLED: "Canceled",
+    Verdict.NOT_CHECKED: "The result isn't known",
+    Verdict.NOT_APPLICABLE: "Nothing was tested",
+}
+_FIGURE_LABELS = {
+    Verdict.FAILED: "failed",
+    Verdict.WARNING: "with warnings",
+    Verdict.CANCELLED: "canceled",
+    Verdict.NOT_CHECKED: "not checked",
+    Verdict.SUCCESS: "succeeded",
+}
+_MAX_FIGURES = 3
+
+
+def validation_brief(report: ValidationReport) -> Brief:
+    """Return the answer. A part of the tests can find trouble, but only all of them make it green."""
+    headline = tr(_HEADLINES[report.verdict])
+    rating = TONES.get(report.verdict, Rating.UNKNOWN)
+    sentences = [sentence for sentence in sentences_of(tr(report.conclusion)) if sentence != f"{headline}."]
+    if rating is Rating.GOOD and not report.is_complete:
+        rating = Rating.UNKNOWN
+        sentences = sentences[1:]
+    return Brief(headline, rating, outcome=" ".join(sentences), figures=_figures(report))
+
+
+def outdated_brief(report: ValidationReport) -> Brief:
+    """Return what takes the place of the answer once the user has changed the lab."""
+    advice = tr("Validate again for a current result.")
+    figures = tuple(Figure(figure.value, figure.label) for figure in _figures(report))
+    return Brief(tr("The lab has changed since these tests"), outcome=advice, figures=figures)
+
+
+def _figures(report: ValidationReport) -> tuple[Figure, ...]:
+    counts = report.counts
+    figures = []
+    for verdict, words in _FIGURE_LABELS.items():
+        if counts[verdict]:
+            rating = None if verdict is Verdict.SUCCESS else TONES.get(verdict)
+            figures.append(Figure(f"{counts[verdict]}", tr(words), rating))
+    return tuple(figures[:_MAX_FIGURES]) or (Figure(f"{len(report.results)}", tr("not applicable")),)

@@ -1,0 +1,67 @@
+"""The answers of Fix first, Votes and Validate are only green if everything that decides them is known to be good."""
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.validation import (
+    NOT_READ,
+    Category,
+    ValidationFinding,
+    ValidationReport,
+    ValidationResult,
+    Verdict,
+)
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.gui.features.health.answer import health_brief, with_caveat
+from hvgui.gui.features.health.validation_answer import outdated_brief, validation_brief
+from hvgui.gui.features.health.votes_answer import votes_brief
+from hvgui.gui.model.votes import count_votes
+from hvgui.requests.health.report import HealthReport
+from small_cluster import small_record
+
+_CLEAN = HealthReport("TEST", 0, (), (), is_complete=True)
+
+
+def test_health_is_green_only_if_it_is_complete_current_and_fully_read():
+    assert health_brief(_CLEAN, is_outdated=False).rating is Rating.GOOD
+    assert health_brief(_CLEAN, is_outdated=True).rating is Rating.UNKNOWN
+    for report in (None, replace(_CLEAN, is_complete=False), replace(_CLEAN, has_open_question=True)):
+        assert health_brief(report, is_outdated=False).rating is Rating.UNKNOWN
+
+
+def test_answer_is_not_green_if_only_the_lab_was_fixed():
+    brief = with_caveat(Brief("Fine", Rating.GOOD), "This is the lab's answer.")
+    assert (brief.rating, brief.outcome) == (Rating.WARNING, "This is the lab's answer.")
+
+
+def test_votes_that_were_not_read_are_gray_and_marked():
+    gaps = FactGaps((FactGap(Topic.VOTES, GapCause.FAILED),), is_recorded=True)
+    cluster = Cluster(replace(small_record(nodes=3), gaps=gaps))
+    brief = votes_brief(cluster, count_votes(cluster, quorum_status(cluster)))
+    assert (brief.rating, brief.figures_text) == (Rating.UNKNOWN, "3 of 3 (assumed) votes present")
+
+
+def _validation(*verdicts, code="", is_complete=True):
+    findings = (ValidationFinding(Verdict.NOT_CHECKED, "", "", code=code),) if code else ()
+    results = tuple(ValidationResult("test", Category.NETWORK, "", "", verdict, findings) for verdict in verdicts)
+    return ValidationReport("TEST", "", (), "", 0.0, 0, results, is_complete)
+
+
+@pytest.mark.parametrize("verdict", Verdict)
+def test_each_result_of_a_validation_has_figures_and_only_success_is_green(verdict):
+    brief = validation_brief(_validation(verdict))
+    assert brief.figures and brief.outcome
+    assert (brief.rating is Rating.GOOD) is (verdict is Verdict.SUCCESS)
+
+
+def test_validation_is_gray_if_it_is_partial_in_doubt_or_outdated():
+    briefs = (
+        validation_brief(_validation(Verdict.SUCCESS, is_complete=False)),
+        validation_brief(_validation(Verdict.SUCCESS, Verdict.NOT_CHECKED, code=NOT_READ)),
+        outdated_brief(_validation(Verdict.SUCCESS)),
+    )
+    assert {brief.rating for brief in briefs} == {Rating.UNKNOWN}
