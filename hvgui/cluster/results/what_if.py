@@ -166,6 +166,11 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return tuple(fate for fate in self.fates if fate.is_cut_off)
 
     @property
+    def back_count(self) -> int:
+        """Return the number of VMs that restart or move."""
+        return sum(fate.down_seconds is not None and not fate.why for fate in self.fates)
+
+    @property
     def longest_down_seconds(self) -> float:
         """Return the longest downtime of the VMs that were restarted."""
         return max((fate.down_seconds for fate in self.fates if fate.down_seconds is not None), default=0.0)

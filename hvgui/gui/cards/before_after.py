@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property, partial
 
 from PySide6.QtCore import QRectF, QSize, QSizeF, Qt
-from PySide6.QtGui import QColor, QPainter, QPaintEvent
+from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QButtonGroup, QFrame, QPushButton, QScrollArea, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -25,11 +25,14 @@ from hvgui.gui.model.labels.nodes import grouped_nodes, node_vms_text
 from hvgui.gui.model.looks.any_object import look_of, vm_looks_on
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, push_button, vbox, with_name
+from hvgui.gui.widgets.controls import push_button, vbox, with_name
 
 _STAYS, _MOVES = 0, RAMP_SHADES - 2
 _MAX_LINES = 12
 _SWATCH = 14
+_SWATCH_GAP = 4
+_ENTRY_GAP = 14
+_MIN_HEIGHT = 200
 
 
 @dataclass(frozen=True)
@@ -84,9 +87,6 @@ class ChangeCards(CardsView):
             return self.placed
         before = self._picture(self.change, [], is_after=False)
         return lay_out(before, QSizeF(self.size()), self.inks.line, name_width=partial(text_width, self.inks.small))
-
-    def ground(self) -> QColor:
-        return QColor(self.inks.scheme.window)
 
     def selection_changed(self) -> None:
         """Before the change, lines show where the selected VMs will go."""
@@ -149,7 +149,7 @@ def _tiles_of(change: ClusterChange, *, is_after: bool) -> dict[NodeId, list[VmT
 
 
 class _ColorKey(QWidget):
-    """The legend for the tile colors."""
+    """The legend for the tile colors, at its right edge."""
 
     def __init__(self, cards: ChangeCards, parent: QWidget) -> None:
         super().__init__(parent)
@@ -168,23 +168,24 @@ class _ColorKey(QWidget):
         )
         entries: list[tuple[str, Rating | None, int]] = [(tr("Stays"), None, _STAYS), (tr("Moves"), None, _MOVES)]
         entries += [(state, tone, 0) for state, tone in troubles]
+        size = tr("One square per VM") if self._cards.placed.is_small else tr("Size: memory")
+        entry_widths = (_SWATCH + _SWATCH_GAP + text_width(inks.small, label) + _ENTRY_GAP for label, _, _ in entries)
+        left = max(0.0, self.width() - sum(entry_widths) - text_width(inks.small, size) - 2)
         painter = QPainter(self)
-        left = 12.0
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         for label, tone, shade in entries:
             swatch = QRectF(left, (self.height() - _SWATCH) / 2, _SWATCH, _SWATCH)
             paint_tile(painter, VmTile(0, "", 0, tone=tone), swatch, shade, inks)
-            row = QRectF(swatch.right() + 4, 0, text_width(inks.small, label) + 2, self.height())
+            row = QRectF(swatch.right() + _SWATCH_GAP, 0, text_width(inks.small, label) + _ENTRY_GAP, self.height())
             write(painter, row, label, inks.small, inks.muted, LEFT)
-            left = row.right() + 12
+            left = row.right()
         rest = QRectF(left, 0, max(0.0, self.width() - left), self.height())
-        size = tr("One square per VM") if self._cards.placed.is_small else tr("Size: memory")
         write(painter, rest, size, inks.small, inks.muted, LEFT)
         painter.end()
 
 
 class BeforeAfter(QWidget):
-    """The cards with a switch between before and after. They scroll if there are too many."""
+    """The cards, which scroll if there are too many. Its owner places the buttons `before` and `after`, and `key`."""
 
     def __init__(self, name: str, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -198,19 +199,18 @@ class BeforeAfter(QWidget):
         self.before = self._side_button(tr("Before"), "before")
         self.after = self._side_button(tr("After"), "after")
         self.after.setChecked(True)
-        self._key = _ColorKey(self.cards, self)
-        self.row = hbox(self.before, self.after, (self._key, 1), spacing=4)
-        self.setLayout(vbox(self.row, (self.area, 1), margins=(0, 0, 0, 6), spacing=6))
+        self.key = _ColorKey(self.cards, self)
+        self.setLayout(vbox(self.area, margins=0))
         self.after.toggled.connect(self._switch)
 
     def show_change(self, change: ClusterChange | None) -> None:
         """Show another change, or none."""
         self.cards.show_side(change, is_after=self.after.isChecked())
-        self._key.update()
+        self.key.update()
 
     def minimumSizeHint(self) -> QSize:
         """Leave room for one row of cards."""
-        return QSize(0, max(12 * self.cards.inks.line, super().minimumSizeHint().height()))
+        return QSize(0, max(12 * self.cards.inks.line, _MIN_HEIGHT))
 
     def _side_button(self, label: str, name: str) -> QPushButton:
         button = push_button(label, name, parent=self)

@@ -29,7 +29,7 @@ from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.requests.core.problems import by_priority, vm_names
+from hvgui.requests.core.problems import by_priority, capitalized, vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import without_week
 from hvgui.requests.verdicts.failures import worst_of
@@ -141,6 +141,32 @@ def failure_sentence(cluster: Cluster, verdict: FailureVerdict) -> str:
         return f"I{condition[1:]}, {reason_clause(cluster, verdict.reasons[0])}."
     pronoun = "their" if len(_failing_names(cluster, verdict.failure)) > 1 else "its"
     return f"I{condition[1:]}, {pronoun} VMs restart, but {reason_clause(cluster, verdict.reasons[0])}."
+
+
+def failure_headline(cluster: Cluster, verdict: FailureVerdict) -> str:
+    """Return what one failure does in a few words, such as `If NODE1 fails, the cluster stops`."""
+    condition = if_they_fail(cluster, verdict.failure)
+    if verdict.value is VerdictValue.UNKNOWN:
+        return f"It isn't known what happens {condition}"
+    return f"I{condition[1:]}, {_after_colon(verdict, _answer(cluster, [verdict]))}"
+
+
+def failure_reason(cluster: Cluster, verdict: FailureVerdict) -> str:
+    """Return the sentence that explains `failure_headline`."""
+    if not verdict.reasons:
+        return "The cluster keeps quorum, and the other nodes can host the VMs."
+    reason = verdict.reasons[0]
+    if verdict.value is VerdictValue.AT_A_PRICE and reason.code not in _PRICES_WITHOUT_RESTART:
+        return f"The VMs restart, but {reason_clause(cluster, reason)}."
+    return reason_sentence(cluster, reason)
+
+
+def reason_sentence(cluster: Cluster, reason: Reason) -> str:
+    """Return a reason to stand alone. A name at its beginning keeps its spelling."""
+    stated = _stated_reason(cluster, reason)
+    if any(stated.text.startswith((f"{name} ", f"{name},")) for name in stated.objects):
+        return f"{stated.text}."
+    return f"{capitalized(stated.text)}."
 
 
 def if_they_fail(cluster: Cluster, failure: Failure) -> str:

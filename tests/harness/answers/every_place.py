@@ -201,7 +201,7 @@ def disagreements(lab: Lab) -> Iterator[str]:
     assert capacity.node_failure is not None
     places |= {
         "Health's card": shown(health.cards[0].rating, overload.consequence if overload else ""),
-        "What if": shown(brief.rating, brief.sentence),
+        "What if": shown(brief.rating, brief.summary),
         "What if's report": shown(report.tone, report.conclusion.partition(". ")[0]),
         "Capacity": shown(capacity.node_failure.rating, capacity.answer.text),
     }

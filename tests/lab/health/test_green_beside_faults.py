@@ -79,6 +79,7 @@ def test_every_place_names_the_vm_that_no_failover_starts(inventory: Json, ratin
     for text in (line.verdict, what_if.sentence, card.answer, in_dialog, lab.what_if().conclusion):
         assert "WEB" in text
     assert "All would" not in dialog.outcome
+    assert what_if.figures_text.startswith("1 VM stays offline")
     lab.crash(cluster.nodes[web.owner].name)
     lab.run(minutes=10)
     assert not lab.vms["WEB"].is_running
@@ -133,7 +134,7 @@ def test_no_drive_failure_is_green_beside_an_offline_volume(tmp_path: Path) -> N
     outcome = run_trial(world, drive_cases(world.cluster, with_nodes=False)[0])
     what_if = case_brief(with_verdict(FailureVerdicts(world.cluster), outcome), world.cluster)
     assert what_if.rating is Rating.BAD
-    assert what_if.sentence.endswith("Test stays offline.")
+    assert what_if.sentence.endswith("Test stays offline")
 
 
 @pytest.mark.parametrize("is_explained", [True, False])

@@ -139,7 +139,7 @@ def test_drain_and_higher_load_are_only_green_if_the_nodes_were_read(is_read: bo
         outcome = with_verdict(FailureVerdicts(world.cluster), run_trial(world, case))
         brief = case_brief(outcome, world.cluster)
         assert (brief.rating is Rating.UNKNOWN) is not is_read
-        assert ("the memory of N2" in brief.sentence) is not is_read
+        assert ("memory of N2" in brief.outcome) is not is_read
 
 
 @pytest.mark.thorough

@@ -62,9 +62,9 @@ def _open(app: Application, ref: Ref, command: str) -> WhatIfPanel:
 
 
 def _answer(qtbot: QtBot, panel: WhatIfPanel) -> str:
-    """Wait for the last case, and return the sentence."""
+    """Wait for the last case, and return the headline and the quiet line."""
     qtbot.waitUntil(lambda: bool(panel.answer.brief.details) and not panel.run.is_busy)
-    return panel.answer.brief.sentence
+    return panel.answer.brief.summary
 
 
 def _choose(panel: WhatIfPanel, kind: CaseKind) -> None:
@@ -81,10 +81,11 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     card = page.cards.cards[0]
     card.click()
     panel = visible_widget(app, WhatIfPanel)
-    assert panel.bar.isVisible() and not card.isVisible() and not page.list.isVisible()
-    assert _answer(qtbot, panel).startswith("If HV01 fails, its VMs restart, but DC01 and DC02 run together")
+    assert panel.next_step.text() == "Cancel"
+    assert not card.isVisible() and not page.list.isVisible()
+    assert _answer(qtbot, panel).startswith("If HV01 fails, a rule is broken. The VMs restart, but DC01 and DC02 run")
     assert panel.answer.brief.rating is card.card.rating
-    assert not panel.bar.isVisible()
+    assert panel.next_step.text() == "Try in the lab..."
     assert cut_texts(app.window) == []
     assert panel.shown is not None
     cards = panel.picture.nodes.cards.placed.picture.cards
@@ -113,7 +114,7 @@ def test_cases_are_counted_as_unknown_if_a_vm_may_be_running(qtbot: QtBot, furni
     OMISSIONS["without the state of one VM"](inventory)
     panel = _open(furnished(lab_of(inventory, tmp_path).world.cluster.record()), node_ref(0), "cluster.what-if")
     _answer(qtbot, panel)
-    assert panel.status.whole_text() == "2 of 2 unknown"
+    assert panel.answer.text.endswith("2 of 2 cases unknown")
 
 
 @pytest.mark.thorough
@@ -125,7 +126,7 @@ def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnishe
     assert panel.case_box.currentText() == "NODE2 fails"
     assert [choice.value for choice in panel.kind.choices if choice.reason] == [CaseKind.PLACE]
 
-    panel.try_it.click()
+    panel.next_step.click()
     dialog = visible_widget(app, FailureDialog)
     assert dialog.job.draft.subject == (node_ref(1),)
     assert app.window.context.refs == (Ref(Kind.CLUSTER),)
@@ -133,11 +134,11 @@ def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnishe
     dialog.reject()
     qtbot.waitUntil(lambda: not cluster_of(app).nodes[NodeId(1)].is_up)
     qtbot.waitUntil(lambda: panel.case_box.count() == 1)
-    assert _answer(qtbot, panel) == "If NODE1 fails, the cluster loses quorum."
+    assert _answer(qtbot, panel) == "If NODE1 fails, the cluster stops. The cluster loses quorum."
 
     app.window.context.submit((CrashNode(NodeId(0)),))
-    qtbot.waitUntil(lambda: panel.answer.text.startswith("No node is up"))
-    assert not panel.try_it.isEnabled() and not panel.export.button.isVisible()
+    qtbot.waitUntil(lambda: panel.answer.brief.outcome.startswith("No node is up"))
+    assert not panel.try_it.isEnabled() and not panel.export.report.isEnabled() and not panel.next_step.isVisible()
 
 
 @pytest.mark.thorough
@@ -181,15 +182,16 @@ def test_cancel_keeps_the_results_and_leaving_ends_the_work(qtbot: QtBot, furnis
     panel = _open(app, Ref(Kind.CLUSTER), "cluster.what-if")
     _choose(panel, CaseKind.TWO_NODES)
     qtbot.waitUntil(lambda: panel.shown is not None)
-    assert " of 780" in panel.status.whole_text()
-    panel.cancel.click()
+    assert panel.answer.brief.figures[-1].value.endswith(" of 780")
+    panel.next_step.click()
     _answer(qtbot, panel)
     assert panel.answer.brief.remarks[0].text == "You canceled the simulation. Other cases may end worse."
     assert 0 < len(panel.run.outcomes) < 780
     qtbot.keyClick(panel.case_box, Qt.Key.Key_End)
-    assert panel.answer.text == "You canceled the simulation before it reached this case."
+    assert panel.answer.brief.sentence == "You canceled the simulation before it reached this case"
 
-    panel.again.click()
+    assert panel.next_step.text() == "Run again"
+    panel.next_step.click()
     qtbot.waitUntil(lambda: bool(panel.run.outcomes))
     study = panel.run._study
     assert study is not None and not study.is_called_off

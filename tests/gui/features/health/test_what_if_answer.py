@@ -1,4 +1,4 @@
-"""The sentence and the color of cases that have no verdict, and which case What if shows first."""
+"""The words, the color and the figures of a case, and which case What if shows first."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.picture import NodeCard, VmTile
@@ -19,11 +20,13 @@ from hvgui.lab.health.check import first_look
 from hvgui.lab.what_if.analysis import cases_of, run_study
 from hvgui.lab.what_if.failure_preview import preview_failure
 from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.failover_rules.reason_text import reason_clause
 from small_cluster import small_record, small_vm
 
 N1, N2, N3 = (NodeId(number) for number in range(3))
 DRAIN, LOAD = WhatIfCase(WhatIfKind.DRAIN, (N1,)), WhatIfCase(WhatIfKind.LOAD, load_factor=1.25)
 MOVED, LEFT = VmFate(VmId(0), 0.1, N2), VmFate(VmId(0), 0.0, N1, "VM00 stays on NODE1.")
+RESTARTED = VmFate(VmId(0), 45.0, N2)
 
 
 def three_nodes() -> Cluster:
@@ -35,7 +38,7 @@ def three_nodes() -> Cluster:
     ("outcome", "rating", "sentence"),
     [
         (WhatIfOutcome(DRAIN, (MOVED,)), Rating.GOOD, "If NODE1 is drained, its VMs move to other nodes unnoticed."),
-        (WhatIfOutcome(DRAIN, (LEFT,)), Rating.WARNING, "If NODE1 is drained, VM00 can't move."),
+        (WhatIfOutcome(DRAIN, (LEFT,)), Rating.WARNING, "If NODE1 is drained, VM00 can't move. VM00 stays on NODE1."),
         (
             WhatIfOutcome(DRAIN, (replace(MOVED, connections_lost=2),)),
             Rating.WARNING,
@@ -49,7 +52,7 @@ def three_nodes() -> Cluster:
         (
             WhatIfOutcome(DRAIN, (LEFT,), doubt="a fact wasn't read"),
             Rating.UNKNOWN,
-            "It isn't known what happens if NODE1 is drained: a fact wasn't read.",
+            "It isn't known what happens if NODE1 is drained. A fact wasn't read.",
         ),
         (
             WhatIfOutcome(DRAIN, refused="NODE1 is down."),
@@ -59,13 +62,65 @@ def three_nodes() -> Cluster:
         (
             WhatIfOutcome(LOAD, (LEFT,)),
             Rating.WARNING,
-            "If the load rises by 25 %, VM00 doesn't get enough processor time.",
+            "If the load rises by 25 %, VM00 doesn't get enough processor time. VM00 stays on NODE1.",
         ),
     ],
 )
 def test_sentence_names_the_worst_consequence(outcome: WhatIfOutcome, rating: Rating, sentence: str) -> None:
     brief = case_brief(outcome, three_nodes())
-    assert (brief.rating, brief.sentence) == (rating, sentence)
+    assert brief.rating is rating
+    assert brief.summary.startswith(sentence)
+
+
+def _crash(*reasons: Reason, fates: tuple[VmFate, ...] = (RESTARTED,)) -> WhatIfOutcome:
+    failure = Failure((N1,))
+    return WhatIfOutcome(WhatIfCase.of(failure), fates, verdict=FailureVerdict(failure, reasons))
+
+
+@pytest.mark.parametrize(
+    ("outcome", "headline", "figures"),
+    [
+        (_crash(), "If NODE1 fails, all VMs restart", "45 s longest downtime, 1 VM restarts"),
+        (_crash(fates=()), "If NODE1 fails, no VM has to restart", ""),
+        (
+            _crash(Reason(ReasonCode.NO_HOST, (VmId(1),)), fates=(RESTARTED, VmFate(VmId(1), None))),
+            "If NODE1 fails, VM01 stays offline",
+            "1 VM stays offline, 45 s until 1 VM is back",
+        ),
+        (
+            _crash(Reason(ReasonCode.ALREADY_DOWN, (VmId(1),))),
+            "If NODE1 fails, VM01 stays offline",
+            "1 VM stays offline, 45 s until 1 VM is back",
+        ),
+        (
+            WhatIfOutcome(DRAIN, (MOVED,), 20.0),
+            "If NODE1 is drained, its VMs move to other nodes unnoticed",
+            "20 s in all, 1 VM moves",
+        ),
+        (WhatIfOutcome(DRAIN, (LEFT,)), "If NODE1 is drained, VM00 can't move", "1 VM can't move"),
+    ],
+)
+def test_figures_agree_with_the_headline(outcome: WhatIfOutcome, headline: str, figures: str) -> None:
+    brief = case_brief(outcome, three_nodes())
+    assert (brief.sentence, brief.figures_text) == (headline, figures)
+
+
+@pytest.mark.parametrize("code", ReasonCode)
+def test_every_reason_is_the_quiet_line_in_the_color_of_its_verdict(code: ReasonCode) -> None:
+    cluster = three_nodes()
+    reason = Reason(code, (VmId(1),), (VmId(2),), (N2,), (next(iter(cluster.luns)),), "Web", 1.2)
+    brief = case_brief(_crash(reason, fates=(RESTARTED, VmFate(VmId(1), None))), cluster)
+    assert brief.rating is code.verdict.rating
+    assert "if node1 fails" in brief.sentence.lower()
+    assert reason_clause(cluster, reason)[1:] in brief.outcome
+    assert brief.figures[0].rating is (None if brief.rating is Rating.UNKNOWN else brief.rating)
+
+
+def test_name_keeps_its_spelling_at_the_beginning_of_the_quiet_line() -> None:
+    cluster = three_nodes()
+    cluster.put(replace(cluster.vms[VmId(1)], name="web shop"))
+    brief = case_brief(_crash(Reason(ReasonCode.NOT_CLUSTERED, (VmId(1),))), cluster)
+    assert brief.outcome == "web shop isn't clustered and stays offline."
 
 
 def test_all_choices_together_are_the_cases_of_kind_the_command_line() -> None:

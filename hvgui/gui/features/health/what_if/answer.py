@@ -1,4 +1,4 @@
-"""The answer for one case: how bad it is, its sentence, and its remarks.
+"""The answer for one case: how bad it is, its headline and quiet line, and its remarks.
 
 The failure of nodes or of a place has a verdict, whose words and color are shown as they are. Drains, drives and a
 higher load have none, and are judged here by the same four values.
@@ -14,19 +14,26 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, Detail, Remark, rests_on, sentences_of
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.verdict import ReasonCode, VerdictValue
+from hvgui.cluster.results.verdict import FailureVerdict, ReasonCode, VerdictValue
 from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.reports.what_if_report import fate_sentences, repair_text
 from hvgui.gui.features.health.what_if.cases import case_clause
+from hvgui.gui.features.health.what_if.figures import case_figures
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name
-from hvgui.requests.failover_rules.reason_text import reason_clause, volumes_go_offline
-from hvgui.requests.verdicts.failure_text import failure_sentence
+from hvgui.requests.failover_rules.reason_text import volumes_go_offline
+from hvgui.requests.verdicts.failure_text import (
+    PEAK_NOT_MEASURED,
+    failure_headline,
+    failure_reason,
+    failure_sentence,
+    reason_sentence,
+)
 
 _MAX_VM_REMARKS = 3
 """Remarks on single VMs. The list of VMs has the rest."""
@@ -89,17 +96,17 @@ def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
 def case_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | None = None) -> Brief:
     """Return the answer. Its remarks have their own colors, and never change that of the verdict."""
     rating = rating_of(outcome)
-    sentence = case_sentence(outcome, cluster)
-    is_single = outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1
-    if is_single and report and report.is_complete:
-        statement = report.node_failure
-        if statement and not statement.reasons:
-            # This is what the overview says, with its condition if the peak load wasn't measured.
-            sentence = statement.sentence
-    remarks = [*_further_reasons(outcome, cluster, rating), *_troubles(outcome), *_notes(outcome)]
+    remarks = list(dict.fromkeys((*_further_reasons(outcome, cluster, rating), *_troubles(outcome), *_notes(outcome))))
+    if outcome.verdict is not None:
+        headline, quiet_line = _words_of_verdict(outcome, outcome.verdict, cluster, report)
+    else:
+        headline, quiet_line = _words_of_trial(outcome, cluster)
+    if not quiet_line and remarks:
+        quiet_line = remarks[0].text
+    remarks = [remark for remark in remarks if remark.text != quiet_line]
     if report is not None and not report.is_complete:
         remarks.insert(0, Remark(Rating.WARNING, tr("You canceled the simulation. Other cases may end worse.")))
-    return Brief(sentence, rating, tuple(dict.fromkeys(remarks)))
+    return Brief(headline, rating, tuple(remarks), outcome=quiet_line, figures=case_figures(outcome, rating))
 
 
 def report_details(report: WhatIfReport, cluster: Cluster) -> tuple[Detail, ...]:
@@ -114,13 +121,45 @@ def case_sentence(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     """Return what a case does, with its worst consequence."""
     if outcome.verdict is not None:
         return failure_sentence(cluster, outcome.verdict)
+    headline, reason = _words_of_trial(outcome, cluster)
+    return Brief(headline, outcome=reason).summary
+
+
+def _words_of_verdict(
+    outcome: WhatIfOutcome, verdict: FailureVerdict, cluster: Cluster, report: WhatIfReport | None
+) -> tuple[str, str]:
+    """Return the headline and the quiet line for the failure of nodes or of a place."""
+    headline = failure_headline(cluster, verdict)
+    quiet_line = failure_reason(cluster, verdict)
+    if verdict.reasons:
+        return headline, quiet_line
+    clause = case_clause(outcome.case, cluster)
+    if not outcome.fates:
+        headline = tr("If {case}, no VM has to restart", case=clause)
+        quiet_line = tr("The cluster keeps quorum.")
+    is_single = outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1
+    statement = report.node_failure if is_single and report and report.is_complete else None
+    if statement is None or statement.reasons:
+        return headline, quiet_line
+    # This is what the overview says, with its condition if the peak load wasn't measured.
+    if statement.at_present_load:
+        return statement.title, f"{headline}. {PEAK_NOT_MEASURED}"
+    return statement.title, f"{headline}."
+
+
+def _words_of_trial(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, str]:
+    """Return the headline of a case without a verdict, and its reason if that isn't among the remarks."""
     clause = case_clause(outcome.case, cluster)
     if outcome.refused:
-        return tr("The lab can't simulate that {case}. {why}", case=clause, why=outcome.refused)
+        return tr("The lab can't simulate that {case}", case=clause), outcome.refused
     if value_of(outcome) is VerdictValue.UNKNOWN:
-        return tr("It isn't known what happens if {case}: {why}.", case=clause, why=outcome.doubt)
-    consequence = _harm(outcome, cluster) or _price(outcome, cluster) or _good_end(outcome)
-    return tr("If {case}, {consequence}.", case=clause, consequence=consequence)
+        return tr("It isn't known what happens if {case}", case=clause), f"{capitalized(outcome.doubt)}."
+    harm = _harm(outcome, cluster)
+    reason = ""
+    if outcome.left_behind and not harm:
+        reason = outcome.left_behind[0].why
+    consequence = harm or _price(outcome, cluster) or _good_end(outcome)
+    return tr("If {case}, {consequence}", case=clause, consequence=consequence), reason
 
 
 def _harm(outcome: WhatIfOutcome, cluster: Cluster) -> str:
@@ -149,7 +188,7 @@ def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     if nodes := [node for node in outcome.overloaded if node in troubled]:
         return _are_overloaded(cluster, nodes)
     if outcome.troubles:
-        return tr("all VMs keep running, but at a price")
+        return tr("all VMs keep running, but there is a new problem")
     noticed = [fate for fate in outcome.fates if fate.clients_notice and kind is WhatIfKind.DRAIN]
     return _about_vms(cluster, noticed, "the clients of {names} notice it", "the clients of {names} notice it")
 
@@ -185,7 +224,7 @@ def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
             yield Remark(Rating.UNKNOWN, gap_remedy(cluster, gap))
         for reason in verdict.reasons[1:]:
             reason_rating = rating if reason.code.verdict is verdict.value else reason.code.verdict.rating
-            yield Remark(reason_rating, f"{capitalized(reason_clause(cluster, reason))}.")
+            yield Remark(reason_rating, reason_sentence(cluster, reason))
     elif outcome.doubt and outcome.is_survived:
         harm = _harm(outcome, cluster) or _price(outcome, cluster)
         if harm:
@@ -219,21 +258,14 @@ def _troubles(outcome: WhatIfOutcome) -> Iterator[Remark]:
             continue
         worst = max(troubles, key=lambda trouble: trouble.amount)
         others = len(troubles) - 1
-        more = counted(others, "There is {count} more case like this.", "There are {count} more cases like this.")
+        more = counted(others, "There is {count} more problem like this.", "There are {count} more problems like this.")
         yield Remark(worst.rating, f"{worst.forecast} {more}" if others else worst.forecast)
 
 
 def _notes(outcome: WhatIfOutcome) -> Iterator[Remark]:
-    """Yield how long the VMs are interrupted, and how long the pool needs."""
-    back = sum(fate.down_seconds is not None and not fate.why for fate in outcome.fates)
-    if back and outcome.case.kind is WhatIfKind.DRAIN:
-        singular = "{count} VM moves, with an interruption of {span}."
-        plural = "{count} VMs move. The longest interruption is {span}."
-    else:
-        singular = "{count} VM runs again after {span}."
-        plural = "{count} VMs run again within {span}."
-    if back:
+    """Yield how long a drain interrupts the VMs, and how long the pool needs."""
+    if outcome.case.kind is WhatIfKind.DRAIN and outcome.back_count:
         span = outcome.downtime_text(outcome.longest_down_seconds)
-        yield Remark(Rating.IN_PROGRESS, counted(back, singular, plural, span=span))
+        yield Remark(Rating.IN_PROGRESS, tr("The longest that a VM pauses is {span}.", span=span))
     if outcome.case.drive is not None and outcome.is_survived:
         yield Remark(Rating.IN_PROGRESS, repair_text(outcome))

@@ -44,7 +44,7 @@ def why_not(kind: CaseKind, cluster: Cluster) -> str:
     """Return why a choice has no cases in a cluster, or an empty string."""
     up_count = len(up_nodes(cluster))
     if not up_count:
-        return tr("No node is up, so there is nothing to simulate. Start a node first.")
+        return tr("No node is up. Start a node first.")
     if up_count < 2 and kind in (CaseKind.TWO_NODES, CaseKind.NODE_AND_DRIVE, CaseKind.DRAIN):
         return tr("At least two nodes must be up.")
     if kind is CaseKind.PLACE and not fault_domain_cases(cluster):

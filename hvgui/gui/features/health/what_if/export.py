@@ -1,11 +1,12 @@
-"""The Save button of What if: a report, a table of the cases, or a picture of the answer."""
+"""Saves the results of What if: a report, a table of the cases, or a picture of the answer."""
 
 from __future__ import annotations
 
 from functools import partial
 from pathlib import Path
 
-from PySide6.QtCore import QObject
+from PySide6.QtCore import QObject, QPoint, QSize
+from PySide6.QtGui import QPainter
 from PySide6.QtWidgets import QMenu, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -15,14 +16,16 @@ from hvgui.cluster.results.what_if import WhatIfReport
 from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.exchange.vhd.writing import Watch
+from hvgui.gui.cards.panels import page_color
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.health.what_if.answer import case_sentence, value_of
 from hvgui.gui.features.health.what_if.cases import case_title
 from hvgui.gui.features.health.what_if.run import StudyRun
-from hvgui.gui.graphs.export import save_picture
+from hvgui.gui.graphs.export import save_painting
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import push_button
+from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.controls import enable_unless
 from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, writing
 from hvgui.gui.widgets.worker_thread import FileWork
 from hvgui.lab.health.lab_caveat import lab_caveat
@@ -30,6 +33,7 @@ from hvgui.lab.validation.running import report_path
 from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.requests.core.request import node_name
 
+_PICTURE_GAP = 8
 _FIELDS: Fields = {
     "case": lambda cluster, outcome: case_title(outcome.case, cluster),
     "outcome": lambda _, outcome: value_of(outcome).value,
@@ -46,22 +50,29 @@ _FIELDS: Fields = {
 class StudyExport(QObject):
     """Saves the results that were on screen when the user asked, even if the lab changes while a name is typed."""
 
-    def __init__(self, context: CommandContext, run: StudyRun, answer: QWidget, parent: QWidget) -> None:
-        super().__init__(parent)
+    def __init__(self, context: CommandContext, run: StudyRun, answer: AnswerView, menu: QMenu) -> None:
+        """Add the entries to `menu`."""
+        super().__init__(answer)
         self._context = context
         self._run = run
         self._answer = answer
         self._work = FileWork(self)
         self._work.ended.connect(self._report_written)
         self._to_view: Path | None = None
-        self.button = push_button(tr("Save"), "save what-if", parent=parent)
-        menu = QMenu(self.button)
-        self.report = menu.addAction(tr("&Report (HTML)..."), self._ask_report)
-        self.table = menu.addAction(tr("&Table of the cases (CSV)..."), self._ask_table)
-        self.picture = menu.addAction(tr("&Picture (PNG or SVG)..."), self._ask_picture)
-        menu.addSeparator()
+        self.report = menu.addAction(tr("Save &report (HTML)..."), self._ask_report)
+        self.table = menu.addAction(tr("Save table of the &cases (CSV)..."), self._ask_table)
+        self.picture = menu.addAction(tr("Save &picture (PNG or SVG)..."), self._ask_picture)
         self.view = menu.addAction(tr("&View report in the browser"), self._view)
-        self.button.setMenu(menu)
+
+    def follow_run(self) -> None:
+        """Offer the entries once there are results."""
+        why = ""
+        if self._run.is_busy:
+            why = tr("The simulation is still running.")
+        elif self._run.report is None or not self._run.outcomes:
+            why = tr("No case has been simulated.")
+        for action in (self.report, self.table, self.picture, self.view):
+            enable_unless(action, why)
 
     def _ask_report(self) -> None:
         if self._run.report is not None:
@@ -76,10 +87,22 @@ class StudyExport(QObject):
             ask_new_file(self._answer, tr("Save table as"), (tr("Tables (*.csv)"),), save, name="save table")
 
     def _ask_picture(self) -> None:
-        write = partial(save_picture, self._answer)
         kinds = (tr("Pictures (*.png)"), tr("Drawings (*.svg)"))
-        save = partial(save_at, write=write, show_message=self._context.window.show_message)
+        save = partial(save_at, write=self._write_picture, show_message=self._context.window.show_message)
         ask_new_file(self._answer, tr("Save picture as"), kinds, save, name="save picture")
+
+    def _write_picture(self, path: Path) -> None:
+        """Save the band above the rest of the answer, without the row of controls that stands between them."""
+        band = self._answer.banner
+        rest_top = band.height() + _PICTURE_GAP
+        size = QSize(band.width(), rest_top + self._answer.height())
+
+        def paint(painter: QPainter) -> None:
+            painter.fillRect(0, 0, size.width(), size.height(), page_color())
+            for part, top in ((band, 0), (self._answer, rest_top)):
+                part.render(painter, QPoint(0, top), renderFlags=QWidget.RenderFlag.DrawChildren)
+
+        save_painting(size, paint, self._answer.accessibleName(), path)
 
     def _view(self) -> None:
         if self._run.report is not None and self._context.bridge is not None:

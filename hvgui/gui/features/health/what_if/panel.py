@@ -1,29 +1,25 @@
-"""The panel of What if: a choice of what fails, one sentence, and one picture."""
+"""The panel of What if: one answer, one row of controls, and one picture."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, cast
 
 from msgspec.structs import replace
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QHideEvent, QKeyEvent, QShowEvent
-from PySide6.QtWidgets import QSpinBox, QWidget
+from PySide6.QtWidgets import QPushButton, QWidget
 
-from hvgui.cluster.results.brief import Detail, Remark
+from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, as_sentence
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.fault_domains import FaultDomain
-from hvgui.cluster.rules.knowledge.figures import (
-    stand_in_note,
-)
+from hvgui.cluster.rules.knowledge.figures import stand_in_note
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.health.what_if.answer import badness_of, case_brief, report_details, value_of
-from hvgui.gui.features.health.what_if.case_box import CaseBox
 from hvgui.gui.features.health.what_if.cases import (
     CaseKind,
     cases_of_kind,
@@ -31,7 +27,9 @@ from hvgui.gui.features.health.what_if.cases import (
     kind_choices,
     why_not,
 )
+from hvgui.gui.features.health.what_if.controls import WhatIfControls
 from hvgui.gui.features.health.what_if.export import StudyExport
+from hvgui.gui.features.health.what_if.figures import progress_figure, tally_figure
 from hvgui.gui.features.health.what_if.picture import CasePicture
 from hvgui.gui.features.health.what_if.run import StudyRun
 from hvgui.gui.model.bridge import WantedRehearsal
@@ -40,30 +38,16 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import (
-    ElidedLabel,
-    ScrollArea,
-    enable_unless,
-    hbox,
-    link_button,
-    progress_bar,
-    push_button,
-    vbox,
-    with_name,
-)
-from hvgui.gui.widgets.forms.choices import ChoiceBox
+from hvgui.gui.widgets.controls import ScrollArea, enable_unless
 from hvgui.lab.what_if.trial import requests_of
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.verdicts.failures import place_failure
 
 if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
 
-_LOAD_PERCENTS = (1, 900)
-_USUAL_LOAD_PERCENT = 10
-_NARROWEST_BOX = 110
 _MARKED_AT_ONCE = 200
-_MIN_ESTIMATE_SECONDS = 10.0
-"""A shorter wait isn't worth an estimate."""
+_REMARK_LINES = 6
 
 
 class WhatIfPanel(ScrollArea):
@@ -105,48 +89,38 @@ class WhatIfPanel(ScrollArea):
 
     def _build(self) -> None:
         # With the list of tasks open, a small window has too little height for the picture and the remarks.
-        body = QWidget(self)
-        self.set_content(body)
-        choices = kind_choices(self._bridge.cluster)
-        self.kind = with_name(ChoiceBox(choices, CaseKind.NODE), "case kind", tr("What if"))
-        self.case_box = CaseBox()
-        self.kind.setMinimumContentsLength(max(len(choice.title) for choice in choices) - 2)
-        for box in (self.kind, self.case_box):
-            box.setMinimumWidth(_NARROWEST_BOX)
-        self.percent = with_name(QSpinBox(body), "percent", tr("Additional load"))
-        self.percent.setRange(*_LOAD_PERCENTS)
-        self.percent.setValue(_USUAL_LOAD_PERCENT)
-        self.percent.setPrefix("+")
-        self.percent.setSuffix(" %")
-        self.percent.setToolTip(tr("How much the load of every VM rises."))
-        self.status = with_name(ElidedLabel(body), "what-if status")
-        self.bar = progress_bar(body)
-        self.bar.setFixedSize(70, 8)
-        self.cancel = push_button(tr("Cancel"), "cancel", self._cancel, body)
-        self.again = link_button(tr("Run again"), "run again", self.run.start)
-        self.try_it = push_button(tr("Try in the lab..."), "try in the lab", self._try_in_lab, body)
-        self.picture = CasePicture(body)
-        self.answer = AnswerView(body, "what-if answer", self.picture, max_lines=6)
+        self.picture = CasePicture(self)
+        self.answer = AnswerView(self, "what-if answer", self.picture, max_lines=_REMARK_LINES)
         self.answer.setAccessibleName(tr("What if"))
-        self.answer.column.setSpacing(7)
-        self.export = StudyExport(self._context, self.run, self.answer, body)
-        self.answer.details.row.insertWidget(0, self.picture.switch)
-        self.answer.details.row.insertWidget(0, self.again)
-        buttons = self._buttons = (self.cancel, self.try_it, self.export.button)
-        keep_space(*buttons, self.again, self.picture.switch)
-        choice = (self.kind, self.case_box, self.percent)
-        self.controls = QWidget(self)
-        self.controls.setLayout(hbox(*choice, (self.status, 1), self.bar, *buttons, margins=0, spacing=8))
-        body.setLayout(vbox((self.answer, 1), margins=0))
+        self.answer.column.setSpacing(6)
+        links = self.answer.details.row
+        links.insertWidget(links.indexOf(self.answer.findings.more) + 1, self.picture.switch)
+        links.addWidget(self.picture.nodes.key, 1)
+        self.set_content(self.answer)
+        self.banner = self.answer.banner
+        self._offer(tr("Cancel"), self.run.cancel)
+        self.controls = WhatIfControls(self._bridge.cluster, self.picture.nodes, self)
+        self.kind = self.controls.kind
+        self.case_box = self.controls.case_box
+        self.percent = self.controls.percent
+        menu = self.controls.menu
+        self.try_it = menu.addAction(tr("&Try in the lab..."), self._try_in_lab)
+        self.again = menu.addAction(tr("Run &again"), self.run.start)
+        menu.addSeparator()
+        self.export = StudyExport(self._context, self.run, self.answer, menu)
+        keep_space(self.next_step, self.picture.switch)
+
+    @property
+    def next_step(self) -> QPushButton:
+        """The link in the answer: Cancel, Run again or Try in the lab."""
+        return cast("QPushButton", self.banner.remedy_button)
 
     @property
     def tab_stops(self) -> list[QWidget]:
         """Its controls in the order of the Tab key."""
-        nodes = self.picture.nodes
-        details = self.answer.details
-        pictures = (nodes.before, nodes.after, nodes.cards, self.picture.list)
-        links = (self.again, self.picture.switch, self.answer.findings.more, *details.links)
-        return [self.kind, self.case_box, self.percent, *self._buttons, *pictures, *links]
+        pictures = (self.picture.nodes.cards, self.picture.list)
+        links = (self.answer.findings.more, self.picture.switch, *self.answer.details.links)
+        return [*self.controls.tab_stops, self.next_step, *pictures, *links]
 
     # What the user chooses
 
@@ -175,10 +149,6 @@ class WhatIfPanel(ScrollArea):
         self._selected = self.case_box.chosen
         self._show_case()
 
-    def _cancel(self) -> None:
-        self.cancel.setEnabled(False)
-        self.run.cancel()
-
     def _try_in_lab(self) -> None:
         if self.shown is None:
             return
@@ -203,7 +173,6 @@ class WhatIfPanel(ScrollArea):
         self._values = Counter()
         self.case_box.show_cases((), self._bridge.cluster)
         self.picture.clear()
-        self.cancel.setEnabled(False)
         self.answer.show_sentence(tr("Simulating on a copy of the lab..."))
         self._show_controls()
 
@@ -212,7 +181,6 @@ class WhatIfPanel(ScrollArea):
         self.kind.offer(kind_choices(self._bridge.cluster))
         self.case_box.show_cases(self.run.cases, self._bridge.cluster)
         self.case_box.choose(self._selected)
-        self.cancel.setEnabled(True)
         self._show_controls()
 
     def _add_outcomes(self, outcomes: tuple[WhatIfOutcome, ...]) -> None:
@@ -227,7 +195,8 @@ class WhatIfPanel(ScrollArea):
     def _end(self) -> None:
         if self.run.report is None:
             self._show_waiting()
-            self.answer.show_sentence(tr("The simulation wasn't completed: {why}.", why=self.run.error), Rating.BAD)
+            why = as_sentence(capitalized(self.run.error))
+            self.answer.show_brief(Brief(tr("The simulation wasn't completed"), Rating.BAD, outcome=why))
         else:
             self._drawing.begin(self._conclude(), at_once=False)
 
@@ -254,7 +223,7 @@ class WhatIfPanel(ScrollArea):
         self.shown = None if case is None else run.outcomes.get(case)
         if self.shown is None:
             self.picture.clear()
-            self.answer.show_sentence(self._why_no_answer())
+            self.answer.show_brief(self._why_no_answer())
         else:
             self._show_brief(self.shown)
             if self.shown is not before:
@@ -267,9 +236,20 @@ class WhatIfPanel(ScrollArea):
         caveat = (Remark(Rating.WARNING, self._health.caveat),) if self._health.caveat else ()
         note = stand_in_note(self.run.cluster)
         notes = (Remark(Rating.IN_PROGRESS, note),) if note else ()
-        brief = replace(brief, remarks=(*caveat, *notes, *brief.remarks), details=self._details)
+        remarks = (*caveat, *notes, *brief.remarks)
+        figures = (*brief.figures, *self._figure_of_all_cases())
+        brief = replace(brief, remarks=remarks, details=self._details, figures=figures)
         if brief != self.answer.brief:
             self.answer.show_brief(brief)
+
+    def _figure_of_all_cases(self) -> tuple[Figure, ...]:
+        run = self.run
+        if len(run.cases) < 2:
+            return ()
+        if run.report is not None and run.report.is_complete:
+            return (tally_figure(self._values),)
+        seconds_left = run.seconds_left if run.is_busy else None
+        return (progress_figure(len(run.outcomes), len(run.cases), seconds_left),)
 
     def _follow_health(self) -> None:
         """Start over if the lab has changed by itself, as Health's card does."""
@@ -278,49 +258,37 @@ class WhatIfPanel(ScrollArea):
             if self.shown is not None:
                 self._show_brief(self.shown)
 
-    def _why_no_answer(self) -> str:
+    def _why_no_answer(self) -> Brief:
         if not self.run.cases:
-            return why_not(self.kind.chosen, self._bridge.cluster) or tr("The pool has no drive that can fail.")
+            why = why_not(self.kind.chosen, self._bridge.cluster) or tr("The pool has no drive that can fail.")
+            return Brief(tr("There is nothing to simulate"), Rating.IN_PROGRESS, outcome=why)
+        sentence = tr("You canceled the simulation before it reached this case")
         if self.run.is_busy:
-            return tr("This case hasn't been simulated yet.")
-        return tr("You canceled the simulation before it reached this case.")
+            sentence = tr("This case hasn't been simulated yet")
+        return Brief(sentence, figures=self._figure_of_all_cases())
 
     def _show_controls(self) -> None:
         run = self.run
-        kind = self.kind.chosen
-        is_busy = run.is_busy
-        is_complete = run.report is not None and run.report.is_complete
-        self.case_box.setVisible(kind is not CaseKind.LOAD)
-        self.percent.setVisible(kind in (CaseKind.LOAD, CaseKind.ANY))
-        self.bar.setRange(0, max(1, len(run.cases)))
-        self.bar.setValue(len(run.outcomes))
-        for part in (self.bar, self.cancel):
-            part.setVisible(is_busy)
-        self.again.setVisible(not is_busy and not is_complete)
-        self.export.button.setVisible(not is_busy and run.report is not None and bool(run.outcomes))
-        why = self._context.past_reason
-        if not why and not self.shown:
-            why = tr("No case has been simulated yet.")
-        self.try_it.setVisible(not is_busy)
-        enable_unless(self.try_it, why, tr("Lets this happen in the lab. You can undo it."))
-        self.status.show_message(self._status_text())
+        self.controls.follow_kind()
+        self.export.follow_run()
+        why_not_try = self._context.past_reason
+        if not why_not_try and not self.shown:
+            why_not_try = tr("No case has been simulated yet.")
+        explanation = tr("Lets this happen in the lab. You can undo it.")
+        enable_unless(self.try_it, why_not_try, explanation)
+        enable_unless(self.again, tr("The simulation is still running.") if run.is_busy else "")
+        if run.is_busy:
+            self._offer(tr("Cancel"), run.cancel)
+        elif run.report is None or not run.report.is_complete:
+            self._offer(tr("Run again"), run.start)
+        elif why_not_try:
+            self.banner.withdraw_remedy()
+        else:
+            self._offer(tr("Try in the lab..."), self._try_in_lab, explanation)
 
-    def _status_text(self) -> str:
-        run = self.run
-        counts = {"done": f"{len(run.outcomes):,}", "whole": f"{len(run.cases):,}"}
-        if len(run.cases) < 2 or run.error:
-            return ""
-        if run.report is not None and run.report.is_complete:
-            harmless = self._values[VerdictValue.YES]
-            unknown = self._values[VerdictValue.UNKNOWN]
-            if unknown and not harmless:
-                return tr("{unknown} of {whole} unknown", unknown=f"{unknown:,}", **counts)
-            return tr("{harmless} of {whole} end well", harmless=f"{harmless:,}", **counts)
-        seconds = run.seconds_left if run.is_busy else None
-        if seconds is None or seconds < _MIN_ESTIMATE_SECONDS:
-            return tr("{done} of {whole} simulated", **counts)
-        step = 10 if seconds < 60 else 60
-        return tr("{done} of {whole}, about {span} left", span=format_seconds(round(seconds / step) * step), **counts)
+    def _offer(self, label: str, step: Callable[[], object], explanation: str = "") -> None:
+        self.banner.offer_remedy(label, step)
+        self.next_step.setToolTip(explanation)
 
     def _recolor_icons(self) -> None:
         self.case_box.show_outcomes(self.run.outcomes.values())

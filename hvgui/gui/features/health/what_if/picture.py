@@ -54,6 +54,8 @@ class CasePicture(QStackedWidget):
         self._format_downtime: Callable[[float], str] = format_seconds
         self.nodes.cards.opened.connect(self._open_tile)
         self.list.opened.connect(self._open_row)
+        self.nodes.before.clicked.connect(self._show_nodes)
+        self.nodes.after.clicked.connect(self._show_nodes)
         self.clear()
 
     def clear(self) -> None:
@@ -78,6 +80,10 @@ class CasePicture(QStackedWidget):
             return tr("Stays offline")
         return self._format_downtime(seconds) if seconds else ""
 
+    def _show_nodes(self) -> None:
+        self.setCurrentWidget(self.nodes)
+        self._show_page()
+
     def _switch(self) -> None:
         self.setCurrentWidget(self.list if self.currentWidget() is self.nodes else self.nodes)
         self._show_page()
@@ -88,6 +94,7 @@ class CasePicture(QStackedWidget):
         of_list = counted(len(self._fates), "List the affected VM", "List the {count} affected VMs")
         self.switch.setText(tr("Show the nodes") if is_list else of_list)
         self.switch.setVisible(is_list or bool(self._fates))
+        self.nodes.key.setVisible(not is_list)
 
     def _open_tile(self, ref: Ref) -> None:
         if ref.kind is Kind.VM:
