@@ -73,7 +73,7 @@ class FailureScene(Scene):
         self._wait(lambda: not what_if.run.is_busy and not panes.cluster_view.health.is_checking)
         self._settle(1000)
         self._take("what-if", panes.page)
-        what_if.close_wanted.emit()
+        self._app.window.registry.actions["cluster.health"].trigger()
 
     def _take_failover_settings(self) -> None:
         window = self._open("vm.settings", SettingsWindow)

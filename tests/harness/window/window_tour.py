@@ -16,8 +16,9 @@ from pathlib import Path
 from typing import TypeVar
 from unittest import mock
 
-from PySide6.QtCore import QEvent, QEventLoop, QTimer
+from PySide6.QtCore import QEvent, QEventLoop, Qt, QTimer
 from PySide6.QtGui import QDesktopServices
+from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QDialog, QTabWidget, QWidget
 from shiboken6 import isValid
 
@@ -252,7 +253,7 @@ class Tour:
             self._until(lambda: not panel.run.is_busy)
             self._settle(panel)
             self._look(panel)
-            panel.close_wanted.emit()
+            QTest.keyClick(panel, Qt.Key.Key_Escape)
 
     def _look(self, window: QWidget) -> None:
         if isValid(window) and window.isVisible():

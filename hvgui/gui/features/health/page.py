@@ -223,8 +223,7 @@ class HealthPage(QWidget):
 
         if self.what_if is None:
             self.what_if = WhatIfPanel(self._context, self._cluster_view, self.frame)
-            self.what_if.close_wanted.connect(self._back_to_findings)
-            self.frame.add(HealthPart.WHAT_IF, self.what_if.answer.banner, self.what_if.controls, self.what_if)
+            self.frame.add(HealthPart.WHAT_IF, self.what_if.banner, self.what_if.controls, self.what_if)
         return self.what_if
 
     def open_what_if(self, node: NodeId | None = None, *, of_places: bool = False) -> None:

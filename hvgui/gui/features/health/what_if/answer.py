@@ -266,6 +266,6 @@ def _notes(outcome: WhatIfOutcome) -> Iterator[Remark]:
     """Yield how long a drain interrupts the VMs, and how long the pool needs."""
     if outcome.case.kind is WhatIfKind.DRAIN and outcome.back_count:
         span = outcome.downtime_text(outcome.longest_down_seconds)
-        yield Remark(Rating.IN_PROGRESS, tr("The longest that a VM pauses is {span}.", span=span))
+        yield Remark(Rating.IN_PROGRESS, tr("The longest pause of a VM is {span}.", span=span))
     if outcome.case.drive is not None and outcome.is_survived:
         yield Remark(Rating.IN_PROGRESS, repair_text(outcome))

@@ -37,7 +37,7 @@ _OF_POOL = {CaseKind.DRIVE: WhatIfKind.DRIVE, CaseKind.NODE_AND_DRIVE: WhatIfKin
 def kind_choices(cluster: Cluster) -> tuple[Choice[CaseKind], ...]:
     """Return the choices for a cluster. Those on drives are left out unless it has a pool."""
     offered = (kind for kind in CaseKind if cluster.pool.exists or kind not in _OF_POOL)
-    return tuple(Choice(kind, tr(kind.value), reason=why_not(kind, cluster)) for kind in offered)
+    return tuple(Choice(kind, capitalized(tr(kind.value)), reason=why_not(kind, cluster)) for kind in offered)
 
 
 def why_not(kind: CaseKind, cluster: Cluster) -> str:

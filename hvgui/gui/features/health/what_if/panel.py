@@ -7,8 +7,7 @@ from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING, cast
 
 from msgspec.structs import replace
-from PySide6.QtCore import Qt, Signal
-from PySide6.QtGui import QHideEvent, QKeyEvent, QShowEvent
+from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, as_sentence
@@ -52,8 +51,6 @@ _REMARK_LINES = 6
 
 class WhatIfPanel(ScrollArea):
     """Simulates all cases of the chosen kind, and shows the worst until the user selects another."""
-
-    close_wanted = Signal()
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
@@ -294,13 +291,6 @@ class WhatIfPanel(ScrollArea):
         self.case_box.show_outcomes(self.run.outcomes.values())
 
     # Qt functions
-
-    def keyPressEvent(self, event: QKeyEvent) -> None:
-        """Let Esc go back to the findings."""
-        if event.key() == Qt.Key.Key_Escape:
-            self.close_wanted.emit()
-        else:
-            super().keyPressEvent(event)
 
     def showEvent(self, event: QShowEvent) -> None:
         """Catch up with the lab."""
