@@ -9,6 +9,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommended_model, survivable_losses
+from hvgui.cluster.records.sources import Source
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.rules.pool_health import PoolOutage, pool_quorum
 from hvgui.cluster.rules.quorum import (
@@ -74,11 +76,16 @@ def _lacks_witness(cluster: Cluster) -> bool:
     if model.needs_disk:
         has_none = witness_lun(cluster) is None
     elif model is QuorumModel.NODE_AND_SHARE:
-        has_none = not cluster.quorum.witness_share
+        has_none = not cluster.quorum.witness_share and not _has_made_up_share(cluster)
     else:
         has_none = model is QuorumModel.NODE_MAJORITY
     is_dynamic = cluster.profile.failures.dynamic_witness
     return has_none and recommended_model(len(members(cluster)), has_disk=False, dynamic_witness=is_dynamic).has_witness
+
+
+def _has_made_up_share(cluster: Cluster) -> bool:
+    """A made-up lab that leaves the model to hvgui gets a file share as its witness. No real cluster can differ."""
+    return cluster.quorum.model is None and source_of(cluster, Topic.QUORUM) is Source.ENTERED
 
 
 def cluster_stops_text(cluster: Cluster, stopping: Sequence[Node]) -> str:

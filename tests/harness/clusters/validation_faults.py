@@ -378,7 +378,6 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
         node_fault("is paused", state=NodeState.PAUSED),
     ),
     "cluster.quorum": (
-        Fault(no_witness, "witness is only assumed"),
         Fault(
             lambda record: replace(
                 record, nodes=tuple(replace(node, state=NodeState.DOWN) if node.id else node for node in record.nodes)

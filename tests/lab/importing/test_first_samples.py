@@ -12,6 +12,7 @@ from hvgui.engine.balancing.score import usual_loads
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.capacity.report import capacity_report
+from hvgui.lab.health.check import first_look
 
 
 @pytest.mark.thorough
@@ -58,3 +59,17 @@ def test_balance_proposes_moves_only_if_they_matter() -> None:
     assert plan(cluster, usual_loads(cluster), Wish(most_moves=5, skips_small_gains=True)).moves
     uneven = Lab.sample("medium-business-3").world.cluster
     assert plan(uneven, usual_loads(uneven), Wish(skips_small_gains=True)).moves
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("name", ["small-business-2", "medium-business-4", "hyperconverged-2"])
+def test_made_up_sample_has_no_doubt_on_a_real_cluster_with_one_node_less(name: str) -> None:
+    """The number of nodes decides whether the recommended quorum model has a witness."""
+    lab = Lab.sample(name)
+    node = list(lab.nodes)[-1]
+    lab.drain(node)
+    lab.run_until_idle()
+    lab.ask("evict-node", node=node)
+    lab.run_until_idle()
+    findings = first_look(lab.world.cluster).findings
+    assert [finding.title for finding in findings if finding.is_gap] == []
