@@ -1,0 +1,83 @@
+"""The limits, thresholds and samples that the guide describes in words are those of the program."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from write_reference import GUIDE
+
+from hvgui.cluster.records.balancing import EVERY_SECONDS
+from hvgui.cluster.records.past_migrations import WITHIN_QUANTILE
+from hvgui.cluster.records.storage_pool import MAX_POOL_NODES, RETIRED_AFTER_SECONDS, USUAL_DRIVES
+from hvgui.cluster.records.windows_events import MAX_MESSAGE_CHARACTERS
+from hvgui.cluster.results.maintenance_plan import RUNS
+from hvgui.cluster.rules.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
+from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS
+from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS
+from hvgui.cluster.rules.volume_space import FULL, NEARLY_FULL
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.engine.procedures.nodes.shutdown import WINDOWS_SECONDS
+from hvgui.engine.storage.lost_access import REATTACH_SECONDS
+from hvgui.exchange.building import lab_plan
+from hvgui.exchange.building.sample_editions import newest_edition
+from hvgui.exchange.building.samples import sample_names, sample_title
+from hvgui.exchange.recording import rows
+from hvgui.exchange.tables import table
+from hvgui.lab.importing.samples import load_sample
+from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT
+from hvgui.lab.workers.pacing import SLICE_SECONDS
+from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, MANUAL_START_SECONDS
+from hvgui.requests.nodes.maintenance import USUAL_SPREAD
+
+PAGES = {
+    path.stem.lstrip("0123456789-"): " ".join(path.read_text(encoding="utf-8").split()) for path in GUIDE.glob("*/*.md")
+}
+STATEMENTS = {
+    "disks": (f"look for it every {REATTACH_SECONDS / 60:g} minutes",),
+    "nodes": (f"an estimated {WINDOWS_SECONDS:g} seconds for Windows",),
+    "storage": (
+        f"amber from {100 * NEARLY_FULL:g} % used and red from {100 * FULL:g} %",
+        f"pause below {CRITICAL_FREE_BYTES // MIB} MB",
+        f"must keep {SYSTEM_DRIVE_RESERVE_BYTES // GIB} GB free",
+        f"is above {1000 * USUAL_LATENCY_SECONDS:g} ms",
+    ),
+    "load-balancing": (f"every {EVERY_SECONDS // 60} minutes",),
+    "check-health": (f"up to {MAX_VMS_OF_NIGHT} VMs",),
+    "storage-spaces-direct": (
+        f"2 to {MAX_POOL_NODES} nodes",
+        f"After more than {MANUAL_START_SECONDS / 60:g} minutes",
+        f"{RETIRED_AFTER_SECONDS / 60:g} minutes after a drive has failed",
+        f"assumes {ASSUMED_IOPS:g} IOPS",
+        f"gets {USUAL_DRIVES} SSDs per node",
+    ),
+    "size-a-cluster": (f"up to {lab_plan.MAX_VMS:,} of {table.MAX_VMS:,}",),
+    "runbook": (f"{SYSTEM_DRIVE_RESERVE_BYTES // GIB} GB more on a system drive",),
+    "plan-maintenance": (f"give or take {100 * USUAL_SPREAD:g} %", f"simulates the night {RUNS} times"),
+    "measured-and-assumed": (f"{10 * WITHIN_QUANTILE:g} out of 10 past migrations",),
+    "contributing": (f"slices of up to {1000 * SLICE_SECONDS:g} ms",),
+    "evidence": (f"up to {MAX_MESSAGE_CHARACTERS:,} characters",),
+    "file-formats": (f"A recording is an SQLite database of version {rows.VERSION}.",),
+}
+"""By page: its words, with the program's values."""
+SAMPLES = re.findall(r"\| \*\*([^*]+)\*\* \| `([\w-]+)` \| (\d+) \| ([\d,]+) \|", PAGES["create-a-lab"])
+_IMPORTED_SAMPLE = "inherited-cluster"
+
+
+@pytest.mark.parametrize("page", STATEMENTS)
+def test_page_states_the_values_of_the_program(page: str) -> None:
+    assert [words for words in STATEMENTS[page] if words not in PAGES[page]] == []
+
+
+def test_table_of_samples_has_the_editions_that_the_window_opens() -> None:
+    names = {name for _, name, _, _ in SAMPLES}
+    assert names == {_IMPORTED_SAMPLE, *map(newest_edition, sample_names())}
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("title", "name", "nodes", "vms"), SAMPLES, ids=[row[1] for row in SAMPLES])
+def test_table_of_samples_has_their_titles_and_sizes(title: str, name: str, nodes: str, vms: str) -> None:
+    record = load_sample(name).record
+    assert (f"{len(record.nodes)}", f"{len(record.vms):,}") == (nodes, vms)
+    if name != _IMPORTED_SAMPLE:
+        assert sample_title(name) == title

@@ -1,0 +1,198 @@
+"""The folders, files, Python names, menus and keys that the guide mentions exist, and are where it says."""
+
+from __future__ import annotations
+
+import re
+import tomllib
+from collections.abc import Iterator
+from functools import cache
+from pathlib import Path
+
+import pytest
+from write_reference import GUIDE, MARKED
+
+import hvgui
+from hvgui.gui.commands.command import Command
+from hvgui.gui.settings.commands import PAGES_OF_KIND
+from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
+from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR, Layout, Submenu
+from hvgui.gui.shell.menus.paged_commands import COMPARISONS
+from hvgui.lab.file.schema import VERSION
+
+TOP = GUIDE.parents[1]
+PAGES = {
+    path.stem.lstrip("0123456789-"): MARKED.sub("", path.read_text(encoding="utf-8"))
+    for path in (TOP / "README.md", *sorted(GUIDE.glob("*/*.md")))
+}
+PROSE = {name: " ".join(re.sub(r"```.*?```", "", page, flags=re.DOTALL).split()) for name, page in PAGES.items()}
+FOR_CONTRIBUTORS = ("contributing", "extend-hvgui")
+SUBJECT = "<subject>"
+SOURCE_FOLDERS = ("hvgui", "packaging", "resources", "tests")
+FILES_OF_USERS = {"NAME.key.json", "night.toml", "servers.csv"}
+"""They look like files of the repository, but the reader creates them."""
+MENUS_OF_OTHERS = {"System Settings"}
+KEYS_OF_TERMINALS = {"Ctrl+C"}
+
+
+def _folders_in_the_tree() -> dict[str, list[str]]:
+    """Return the folders that the contributors' tree lists in each package, in their order."""
+    tree = PAGES["contributing"].partition("```text\nhvgui/\n")[2].partition("\nresources/")[0]
+    tree = re.sub(r"\(.*?\)", "", tree)
+    parts = re.split(r"^  (\w+)/", tree, flags=re.MULTILINE)[1:]
+    return {
+        package: re.findall(rf"(?<!\S)(\w+|{SUBJECT})/", description)
+        for package, description in zip(parts[::2], parts[1::2], strict=True)
+    }
+
+
+def _subpackages(package: str) -> set[str]:
+    return {path.parent.name for path in (TOP / package).glob("*/__init__.py")}
+
+
+def _layers(container: str) -> dict[str, int]:
+    """Return the layer of each module in a package's import contract, from the top."""
+    settings = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))
+    layers = {}
+    for contract in settings["tool"]["importlinter"]["contracts"]:
+        if contract.get("containers") == [container]:
+            for number, layer in enumerate(contract["layers"]):
+                layers |= dict.fromkeys(layer.split(" | "), number)
+    return layers
+
+
+TREE = _folders_in_the_tree()
+
+
+def test_tree_lists_the_packages_from_the_top_layer_down() -> None:
+    assert set(TREE) == _subpackages("hvgui")
+    assert list(TREE) == sorted(TREE, key=_layers("hvgui").__getitem__)
+
+
+@pytest.mark.parametrize("package", TREE)
+def test_tree_lists_the_folders_of_a_package_from_the_top_layer_down(package: str) -> None:
+    unlisted = _subpackages("hvgui/requests") - set(TREE["requests"])
+    subjects = unlisted & _subpackages("hvgui/engine/procedures")
+    layers = _layers(f"hvgui.{package}")
+    folders = []
+    for folder in TREE[package]:
+        folders += sorted(subjects, key=layers.__getitem__) if folder == SUBJECT else [folder]
+    assert set(folders) == _subpackages(f"hvgui/{package}")
+    if len(folders) > 1:
+        assert folders == sorted(folders, key=layers.__getitem__)
+
+
+def test_line_of_layers_agrees_with_the_import_contract() -> None:
+    (line,) = re.findall(r"^cli > .*", PAGES["contributing"], re.MULTILINE)
+    layers = _layers("hvgui")
+    numbers = [{layers[package] for package in group.split(", ")} for group in line.split(" > ")]
+    assert numbers == [{number} for number in range(layers["cli"], layers["cluster"] + 1)]
+
+
+@cache
+def _repository() -> list[Path]:
+    found = [path for folder in (*SOURCE_FOLDERS, ".ci") for path in (TOP / folder).rglob("*")]
+    return [path for path in (*found, *TOP.glob("*.*")) if "__pycache__" not in path.parts]
+
+
+def _spans(page: str) -> list[str]:
+    return re.findall(r"`([^`]+)`", PROSE[page])
+
+
+def _is_path(span: str) -> bool:
+    return bool(re.fullmatch(r"[\w.-]+(/[\w.-]+)+|[\w-]+(\.\w+)*\.(py|ps1|toml|json|csv|html|md|txt)", span))
+
+
+@pytest.mark.thorough
+def test_every_path_is_in_the_repository() -> None:
+    """A path may leave out the folders that it begins with."""
+    paths = "".join(f"{path.as_posix()}\n" for path in _repository())
+    missing = [
+        f"{page}: {span}"
+        for page in PAGES
+        for span in (span.removesuffix(f"/{SUBJECT}") for span in _spans(page))
+        if _is_path(span) and span not in FILES_OF_USERS and f"/{span}\n" not in paths
+    ]
+    assert missing == []
+
+
+@pytest.mark.thorough
+def test_every_python_name_is_in_the_code() -> None:
+    words = set()
+    for path in _repository():
+        if path.suffix == ".py":
+            words.update(re.findall(r"\w+", path.read_text(encoding="utf-8")))
+    missing = []
+    for page in (*FOR_CONTRIBUTORS, "python", "upgrade-a-program"):
+        for span in _spans(page):
+            called = re.fullmatch(r"@?([\w.]+)(\(.*\))?", span)
+            if called and not _is_path(span) and not words.issuperset(filter(None, called[1].split("."))):
+                missing.append(f"{page}: {span}")
+    assert missing == []
+
+
+def test_every_method_in_the_table_of_the_api_belongs_to_lab() -> None:
+    rows = re.findall(r"^\| [A-Z].*\| (`.*) \|$", PAGES["python"], re.MULTILINE)
+    names = re.findall(r"`(?:Lab\.)?(\w+)[^`]*`", " ".join(rows))
+    assert len(names) > len(rows) > 1
+    assert [name for name in names if not hasattr(hvgui.Lab, name)] == []
+
+
+def _command_ids(entry: object) -> tuple[str, ...]:
+    if isinstance(entry, str):
+        return (entry,) if entry in BY_ID else ()
+    return getattr(entry, "commands", ())
+
+
+def _menu_steps(title: str, layout: Layout) -> Iterator[tuple[str, str]]:
+    """Yield the title of a menu with that of each entry, and the same for its submenus."""
+    for entry in layout:
+        if isinstance(entry, Submenu):
+            yield title, entry.title
+            yield from _menu_steps(entry.title, entry.entries)
+        for command_id in _command_ids(entry):
+            command = BY_ID[command_id]
+            yield title, command.title
+            if isinstance(command.followed, Command):
+                yield title, command.followed.title
+
+
+def _steps() -> set[tuple[str, str]]:
+    """Return each pair of labels of which the first leads to the second."""
+    steps = {("Compare...", page.title) for page in COMPARISONS}
+    steps |= {("Settings...", page.title) for pages in PAGES_OF_KIND.values() for page in pages}
+    for title, layout in MENU_BAR.items():
+        steps.update(_menu_steps(title.replace("&", ""), layout))
+    for layout in CONTEXT_MENUS.values():
+        steps.update(_menu_steps("", layout))
+    return steps
+
+
+def _steps_in(prose: str) -> Iterator[tuple[str, str]]:
+    """Yield the steps of `**File** > **Open**`, `**Open** in the File menu` and `In the File menu, select **Open**`."""
+    yield from re.findall(r"\*\*([^*]+)\*\* > (?=\*\*([^*]+)\*\*)", prose)
+    yield from re.findall(r"In the (\w+) menu, select \*\*([^*]+)\*\*", prose)
+    for path, menu in re.findall(r"(\*\*[^*]+\*\*(?: > \*\*[^*]+\*\*)*) in the \**(\w+)\** menu", prose):
+        yield menu, path.split("**")[1]
+
+
+def test_every_way_through_the_menus_exists() -> None:
+    steps = _steps()
+    named = [(page, step) for page, prose in PROSE.items() for step in _steps_in(prose)]
+    assert {("File", "Read again..."), ("Settings...", "Load"), ("Cluster", "Manage")} <= {step for _, step in named}
+    assert [(page, step) for page, step in named if step not in steps and step[0] not in MENUS_OF_OTHERS] == []
+
+
+def test_every_shortcut_belongs_to_a_command() -> None:
+    keys = {keys for command in COMMANDS for keys in command.shortcut.split("; ")}
+    written = re.findall(r"\b(?:(?:Ctrl|Alt|Shift)\+)+\w+|\bF\d+\b", " ".join(PROSE.values()))
+    named = {name.replace("plus", "+").replace("minus", "-") for name in written}
+    assert "Ctrl+K" in named
+    assert named - keys == KEYS_OF_TERMINALS
+
+
+def test_versions_are_those_of_this_release() -> None:
+    release = hvgui.__version__.rpartition(".")[0]
+    major, minor = release.split(".")
+    assert f"# Move a program to version {release}\n" in PAGES["upgrade-a-program"]
+    assert f"Programs for 0.1 to {major}.{int(minor) - 1} keep working" in PROSE["upgrade-a-program"]
+    assert f"up to {VERSION} in {release}." in PROSE["file-formats"]
