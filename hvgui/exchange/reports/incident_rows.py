@@ -287,7 +287,7 @@ class _VmRows:
         yield self._vm_row(slowest)._replace(
             key=key,
             title=title,
-            tip=f"{names}\nThe bar is that of the slowest, {slowest.name}.",
+            tip=f"{names}\nThe bar shows the slowest, {slowest.name}.",
             ending=ending,
             fold=RowFold(key, 0 if shown_count else UNFOLDED_AT_ONCE),
             vm=None,

@@ -66,7 +66,7 @@ Rows = tuple[tuple[str, str], ...]
 """Captions with their values."""
 Section = tuple[str, Rows]
 """A heading with its rows."""
-_ONLY_SIMULATED = ("Writes", "Clients", "Video stream", "Misconfiguration")
+_ONLY_SIMULATED = ("Memory writes", "Clients", "Video stream", "Misconfiguration")
 """The captions of the rows that only a simulated cluster has."""
 
 
@@ -160,7 +160,7 @@ def _memory(cluster: Cluster, vm: VirtualMachine) -> Rows:
     rows = [
         (tr("Startup"), sourced(format_bytes(settings.startup_bytes), cluster, Input.VM_MEMORY, vm)),
         (tr("Assigned"), _assigned_text(cluster, vm)),
-        (tr("Dynamic memory"), _yes_or_no(settings.dynamic)),
+        (tr("Dynamic Memory"), _yes_or_no(settings.dynamic)),
     ]
     if settings.dynamic:
         rows += [
@@ -169,7 +169,7 @@ def _memory(cluster: Cluster, vm: VirtualMachine) -> Rows:
             (tr("Buffer"), f"{settings.buffer_percent} %"),
             (tr("Weight"), str(settings.weight)),
         ]
-    rows.append((tr("Writes"), sourced(format_rate(memory_writes(vm)), cluster, Input.MEMORY_WRITES, vm)))
+    rows.append((tr("Memory writes"), sourced(format_rate(memory_writes(vm)), cluster, Input.MEMORY_WRITES, vm)))
     # Nothing tells how a real guest uses its memory, so its regions are made up.
     if is_simulated() and not cluster.sources.is_recorded:
         for region in vm.memory.regions:

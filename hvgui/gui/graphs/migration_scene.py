@@ -121,18 +121,18 @@ def _explanations(bridge: Bridge, scene: MigrationScene, series: MigrationSeries
         if series is not None and series.blackout is None and not scene.vm.state.holds_memory:
             return tr("Not needed: it isn't running"), tr("{node} takes over its disks", **values), tr("Not needed")
         return tr("Its clients are disconnected"), tr("{node} takes over its disks", **values), tr("The guest boots")
-    switch = tr("The blackout begins: sends the rest")
+    switch = tr("The VM pauses, and the rest is sent")
     most = bridge.cluster.profile.pass_rule.max_passes
-    repeating = "Until little is left, {most} passes at most" if most else "Pass after pass, until little is left"
+    repeating = "Until little is left, up to {most} passes" if most else "Pass after pass, until little is left"
     if series is not None and series.passes and series.blackout is not None:
         rest = format_bytes(series.passes[-1].rest_bytes or 0.0)
-        switch = tr("The blackout begins: sends {rest}", rest=rest)
+        switch = tr("The VM pauses, and {rest} is sent", rest=rest)
     return (
         tr("Reserves {memory} on {node}", **values),
         _first_pass_text(bridge, scene),
         tr(repeating, most=most),
         switch,
-        tr("An ARP packet tells the switch"),
+        tr("Clients find it on its new node"),
     )
 
 

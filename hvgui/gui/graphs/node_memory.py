@@ -64,7 +64,7 @@ class HostMemoryPanel(MetricsPanel):
         self.kind = with_name(QComboBox(self), "consolidation kind", tr("How many more VMs like this one fit"))
         self.counter = WrappedLabel(parent=self, name="consolidation")
         self.page_column.addWidget(self.figures)
-        self.controls.insertWidget(0, Label(tr("More VMs like"), self))
+        self.controls.insertWidget(0, Label(tr("Room for more VMs like"), self))
         self.controls.insertWidget(1, self.kind)
         self.controls.insertWidget(2, self.counter, 4)
         self.setTabOrder(self.kind, self.choice)
@@ -120,9 +120,9 @@ class HostMemoryPanel(MetricsPanel):
         self.counter.setText(self._room_text())
         free = max(0, cluster.free_bytes_on(self.node))
         ratio = overcommitment(cluster, self.node)
-        overcommitted = "Memory isn't overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."
+        overcommitted = "Memory isn't overcommitted: at their maximum, the VMs would need {share} % of it."
         if ratio > 1.0:
-            overcommitted = "Memory is overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."
+            overcommitted = "Memory is overcommitted: at their maximum, the VMs would need {share} % of it."
         shadow = cluster.shadow_bytes_on(self.node)
         reserved = "{reserve} is reserved for the host."
         if shadow:
@@ -133,7 +133,7 @@ class HostMemoryPanel(MetricsPanel):
                 free=format_bytes(free),
                 whole=format_bytes(record.memory_for_vms_bytes),
             ),
-            tr(overcommitted, ratio=f"{ratio:.2f}"),
+            tr(overcommitted, share=f"{100 * ratio:,.0f}"),
             tr(reserved, reserve=format_bytes(record.root_reserve_bytes), shadow=format_bytes(shadow)),
         )
         self.figures.setText(" ".join(lines))

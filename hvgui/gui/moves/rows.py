@@ -129,7 +129,7 @@ def _as_ended(
         return row._replace(status=tr(TASK_STATES[task.state]), rating=rating, note=task.message)
     row = row._replace(status=tr("Moved"), rating=Rating.GOOD)
     if knows_clients:
-        row = row._replace(status=tr("Nobody noticed"))
+        row = row._replace(status=tr("Not noticed"))
     elif expected is not None:
         row = row._replace(status=tr("Moved, forecast {span}", span=format_seconds(expected.seconds)))
     blackout = format_seconds(course.blackout_seconds or 0.0)

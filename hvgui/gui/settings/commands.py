@@ -394,7 +394,7 @@ COMMANDS = (
     replace(
         _OF_CLUSTER, on=frozenset(), run=partial(_open, lambda _: (Ref(Kind.CLUSTER),)), reason=no_lab, changes=True
     ),
-    _settings("node.settings", NODE_MENU, "Configures the hardware, place and vote of nodes.", Kind.NODE),
+    _settings("node.settings", NODE_MENU, "Configures the hardware, site and quorum vote of nodes.", Kind.NODE),
     _settings("volume.settings", STORAGE_MENU, "Moves the coordinator, or changes access to the volume.", Kind.VOLUME),
     _settings("lun.settings", STORAGE_MENU, "Sets the owner of the LUN, and the nodes that can see it.", Kind.LUN),
     replace(_OF_SAN, not_applicable=why_no_san),

@@ -179,7 +179,9 @@ class StartPage(QScrollArea):
     def _own_and_recent(self) -> QGridLayout:
         grid = _grid()
         grid.addWidget(Label(tr("Bring your own"), self._column, role="section"), 0, 0)
-        own = OfferCard(tr("Your own cluster"), tr("Read it, or follow it"), "own", "plug-connected", self._column)
+        own = OfferCard(
+            tr("Your own cluster"), tr("Import it, or watch it live"), "own", "plug-connected", self._column
+        )
         own.clicked.connect(self.own_cluster_wanted)
         grid.addWidget(own, 1, 0)
         for number, (title, about, name, drawing, command_id) in enumerate(_COMMAND_CARDS, start=1):

@@ -131,7 +131,7 @@ class TimeRow(QWidget):
         if has_logs:
             self._dated_from_ns = calendar.read_ns
         self._dates = None if calendar.first_day is None else calendar
-        dated = "Lab clock, in the cluster's time zone. Events and graphs count the days from {day}, when it was read."
+        dated = "Lab clock, in the cluster's time zone. Events and graphs count the days from {day}."
         self._clock.setToolTip(tr("Lab clock") if self._dates is None else tr(dated, day=calendar.day(0)))
 
     def show_clock(self, time_ns: int) -> None:

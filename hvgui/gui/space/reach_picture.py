@@ -28,7 +28,7 @@ class ReachPicture(PaintedChart):
     """The nodes are in a row above the storage. Redirected traffic takes an arc to the coordinator."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__("reach picture", tr("How the nodes reach it"), parent)
+        super().__init__("reach picture", tr("Access by node"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.reach = StorageReach()
         self._dot_offset = 0.0

@@ -47,7 +47,7 @@ class SpaceBar(PaintedChart):
 
     def __init__(self, parent: QWidget | None = None, *, bar_lines: float = 2.7) -> None:
         """`bar_lines`: the height of the bar itself, in lines of text."""
-        super().__init__("space bar", tr("What takes the space"), parent)
+        super().__init__("space bar", tr("Space in use"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.picture = SpacePicture()
         self._usual_bar_lines = bar_lines

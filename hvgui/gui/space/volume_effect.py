@@ -57,7 +57,9 @@ def slowed_vms_text(cluster: Cluster, place: StoragePlace, line_of: ForecastLine
     count = slowed_vm_count(cluster, place, line_of, own)
     if not count:
         return ""
-    return counted(count, "This slows another VM.", "This slows {count} other VMs.")
+    return counted(
+        count, "Meanwhile, another VM's disks are slower.", "Meanwhile, the disks of {count} other VMs are slower."
+    )
 
 
 def without_outages(latency: Line) -> Line:

@@ -14,7 +14,7 @@ from hvgui.requests.core.request_in_lab import RequestInLab
 
 Copyable = Sequence[RequestInLab] | str
 """Requests, or PowerShell that has been written already, such as that of a real step."""
-NO_COMMANDS = "There are no commands yet."
+NO_COMMANDS = "There is no change to copy yet."
 _WITH_GUARDS = "Copies one block, which checks the cluster first and stops at the first error."
 
 

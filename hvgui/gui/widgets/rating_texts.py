@@ -86,7 +86,7 @@ def _sentence(left: Left, *, decides: bool) -> str:
         share=_share(left),
     )
     text = marked(text, left.is_assumed)
-    return f"{text}, {tr('which decides')}" if decides else text
+    return f"{text}, {tr('the scarcest resource')}" if decides else text
 
 
 def _share(left: Left) -> str:

@@ -181,7 +181,7 @@ def _phases(world: World, failovers: Sequence[Task], since_ns: int) -> tuple[str
         return ()
     parts = [f"{format_seconds(silence_seconds)} until the heartbeats time out"]
     if isolated_seconds:
-        parts.append(f"{format_seconds(rules.regroup_seconds)} to regroup")
+        parts.append(f"{format_seconds(rules.regroup_seconds)} until the other nodes re-form the cluster")
         parts.append(f"{format_seconds(isolated_seconds - rules.regroup_seconds)} while the node is isolated")
     start_seconds = in_seconds((last.ended_ns or 0) - since_ns) - silence_seconds - isolated_seconds
     parts.append(f"{format_seconds(start_seconds)} to start")

@@ -42,7 +42,7 @@ _RESULT_SENTENCES = {
     "old-checkpoint": "The files are merged.",
     "saved-by-drains": "Drains live migrate them.",
     "stopped-by-drains": "Drains live migrate them.",
-    "node": "The node takes VMs again.",
+    "node": "The node can host VMs again.",
     "storage": "All nodes access the volume directly.",
 }
 

@@ -40,7 +40,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
     (
         Condition(
             "D1",
-            "No disk or DVD drive is at the location",
+            "The location on the controller is free",
             Handling.REFUSES,
             "Use the next free location.",
             codes=("place-taken", "usual-dvd-place", "no-such-place"),
@@ -48,7 +48,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
         ),
         Condition(
             "D2",
-            "A controller can take the disk now",
+            "A controller has room, and allows adding a disk now",
             Handling.REFUSES,
             "Use SCSI, or add a controller while the VM is off.",
             codes=(
@@ -64,7 +64,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
         ),
         Condition(
             "D3",
-            "The disk is on storage of the cluster",
+            "The disk is on cluster storage",
             Handling.WARNS,
             "Select a Cluster Shared Volume.",
             codes=("local-disk", "no-way"),
@@ -99,7 +99,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
         ),
         Condition(
             "D7",
-            "No replica will lack the disk",
+            "A replicated VM's new disk is replicated too",
             Handling.WARNS,
             "Add the disk to the replication of the primary VM.",
             codes=("unreplicated-disk", "is-replica", "cannot-replicate"),
@@ -107,7 +107,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
         ),
         Condition(
             "D8",
-            "No earlier checkpoint would detach the disk",
+            "The VM has no checkpoint that would detach the disk when applied",
             Handling.WARNS,
             "Attach the file again after you apply one.",
             codes=("older-checkpoints", "has-snapshots"),
@@ -139,7 +139,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
         ),
         Condition(
             "D12",
-            "The guest puts the disk to use",
+            "The guest brings the disk online",
             Handling.CANNOT_KNOW,
             "Bring it online in the guest. For Linux, hvgui creates dynamic disks with blocks of 1 MB.",
             codes=("unused-in-guest",),

@@ -55,7 +55,7 @@ _HEADINGS = {
     ConditionState.NOT_MET: "Not met",
     ConditionState.UNKNOWN: "Unknown",
     ConditionState.NOT_REACHED: "Not checked yet",
-    ConditionState.IN_FORECAST: "See the forecast",
+    ConditionState.IN_FORECAST: "Answered by the forecast",
     ConditionState.PASSED: "Passed",
 }
 _MIN_SHARING_A_REASON = 3

@@ -121,7 +121,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
     ),
     Condition(
         "I5",
-        "No saved memory makes it resume as the original",
+        "The copy has no saved state, which would resume as the original",
         Handling.WARNS,
         "Discard the saved memory.",
         codes=("saved-memory", "may-not-resume"),
@@ -138,7 +138,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
     ),
     Condition(
         "I7",
-        "Nothing else that identifies the original matters",
+        "The IDs that the copy shares with the original do no harm",
         Handling.WARNS,
         "Check software that relies on disk IDs, the BIOS GUID or the TPM.",
         codes=("copied-tpm", "mac-taken", "fibre-channel"),
@@ -169,7 +169,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
     ),
     Condition(
         "I10",
-        "It gets its own name, folder and role instead of Hyper-V's defaults",
+        "The copy gets its own name, folder and cluster role",
         Handling.REFUSES,
         "Enter a name that no VM or role has.",
         codes=("name-taken", "id-taken"),
@@ -184,7 +184,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
     ),
     Condition(
         "I12",
-        "No earlier try has left a planned VM or files",
+        "No earlier import has left a planned VM or files behind",
         Handling.PREVENTS,
         "Remove what the script names.",
         codes=("planned-vm",),

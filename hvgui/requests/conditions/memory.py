@@ -92,14 +92,14 @@ def _fix_for_linux(_cluster: Cluster, request: SetMemory, problem: Problem) -> F
 _CONDITIONS: tuple[Condition[SetMemory], ...] = (
     Condition(
         "Y1",
-        "The VM is off if the change needs that",
+        "The VM is off, or the change is allowed while it runs",
         Handling.REFUSES,
         "Shut it down, or let the dialog restart it. Narrowing a range again needs that too.",
         codes=("vm-not-off",),
     ),
     Condition(
         "Y2",
-        "The sizes are in order, in range and multiples of 2 MB",
+        "The minimum, startup and maximum are valid, and multiples of 2 MB",
         Handling.REFUSES,
         "Correct them. Odd sizes are rounded up.",
         codes=("memory-range", "memory-order", "memory-step", "weight-step"),
@@ -107,7 +107,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
     ),
     Condition(
         "Y3",
-        "No assigned device or GPU partition needs the memory to stay",
+        "No assigned device or GPU partition needs static memory",
         Handling.REFUSES,
         "Use static memory.",
         codes=("assigned-device", "gpu-minimum-memory"),
@@ -125,7 +125,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
     ),
     Condition(
         "Y5",
-        "The guest's memory driver answers",
+        "The guest's Dynamic Memory driver responds",
         Handling.WARNS,
         "Give the VM enough startup memory, or update the guest.",
         codes=("no-integration-components", "silent-memory-driver", "stuck-memory", "no-heartbeat", "silent-service"),
@@ -142,7 +142,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
     ),
     Condition(
         "Y7",
-        "The guest's applications work with memory that changes",
+        "The guest's applications support Dynamic Memory",
         Handling.CANNOT_KNOW,
         "Use static memory for Exchange and Kubernetes. Give SQL Server a limit, and a buffer of 5 %.",
         codes=("applications",),

@@ -141,7 +141,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
     ),
     Condition(
         "M12",
-        "The target is up, and owners and rules allow it",
+        "The target is up, is a possible owner, and breaks no affinity rule",
         Handling.REFUSES,
         "Resume it, change the owners, or select another node.",
         codes=(
@@ -167,7 +167,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
     ),
     Condition(
         "M14",
-        "Both nodes can take another live migration",
+        "Neither node is at its maximum of live migrations",
         Handling.REFUSES,
         "Wait, or queue it.",
         codes=("will-wait", "node-busy"),
@@ -216,7 +216,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
     ),
     Condition(
         "M20",
-        "The VM can span NUMA nodes, or fits one",
+        "The VM fits into one NUMA node, or may span several",
         Handling.REFUSES,
         "Allow NUMA spanning, or make the VM smaller.",
         codes=("numa",),

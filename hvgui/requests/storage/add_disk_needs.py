@@ -32,7 +32,7 @@ def add_disk_blind_spots(cluster: Cluster, vm: VirtualMachine, *, uses_files: bo
     """Yield what can't be seen about new disks of a VM. Only a pass-through disk uses no file."""
     why = "Only trying shows that. On a share, the accounts of all nodes need full control."
     yield JobBlindSpot(("file-rights",), "rights on the disk's file", why)
-    yield JobBlindSpot(("unused-in-guest",), "whether the guest puts the disk to use", _guest_advice(cluster, vm))
+    yield JobBlindSpot(("unused-in-guest",), "whether the guest brings the disk online", _guest_advice(cluster, vm))
     if not is_imported(cluster):
         return
     if uses_files:

@@ -121,7 +121,7 @@ def node_state_statement(cluster: Cluster, node: Node) -> Statement | None:
 def _node_trouble(node: Node) -> Statement | None:
     resume = f"Resume {node.name} when its maintenance is done."
     bring_back = f"Find out why, and bring {node.name} back."
-    away = ("node-not-up", "The other nodes have to carry its VMs.", bring_back)
+    away = ("node-not-up", "The other nodes have to host its VMs.", bring_back)
     statement = None
     if node.quarantined_until_ns is not None and not node.is_up:
         statement = _state_statement(node, Rating.BAD, "is quarantined", *away)

@@ -96,7 +96,7 @@ def test_vm_is_paused_because_of_its_own_disk_and_not_of_a_shared_one(
 def test_redirected_volume_names_the_nodes_that_are_slower(
     office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
-    assert state_text(office_facts, VOLUME) == "Direct"
+    assert state_text(office_facts, VOLUME) == "Online"
     stand_in.put(StoragePath(NodeId(1), SanId(0), 1e9, up=False))
     _catch_up(office_bridge, office_facts)
     said = "Volume1: Redirected. NODE2 accesses it through its coordinator, NODE1. That is slower."

@@ -148,7 +148,7 @@ def test_kept_look_follows_the_record_and_what_is_known() -> None:
 
     volume = cluster.volumes[VolumeId(0)]
     cluster.put(replace(volume, used_bytes=volume.size_bytes))
-    assert look_of(cluster, _VOLUME).text == "Direct, 100 % full"
+    assert look_of(cluster, _VOLUME).text == "Online, 100 % full"
     cluster.put(replace(volume, going=VolumeState.OFFLINE))
     assert look_of(cluster, _VOLUME).text == "Taking offline"
 

@@ -12,9 +12,9 @@ def test_shared_reason_is_told_once_and_only_what_passed_is_stated():
     conditions += [CheckedCondition(condition, ConditionState.UNKNOWN, "N1 wasn't read.") for condition in unread]
     assert checked_detail(conditions).lines == (
         "N1 wasn't read. That leaves unknown",
-        "Whether the sizes are in order, in range and multiples of 2 MB.",
-        "Whether no assigned device or GPU partition needs the memory to stay.",
+        "Whether the minimum, startup and maximum are valid, and multiples of 2 MB.",
+        "Whether no assigned device or GPU partition needs static memory.",
         "Whether Hyper-V doesn't run in the guest.",
         "Passed",
-        "The VM is off if the change needs that.",
+        "The VM is off, or the change is allowed while it runs.",
     )

@@ -87,7 +87,7 @@ def test_volume_is_unknown_while_its_query_fails(follow, monkeypatch):
         followed.read()
         assert state_text(view, _VOLUME) == "Unknown"
     followed.read()
-    assert state_text(view, _VOLUME) == "Direct"
+    assert state_text(view, _VOLUME) == "Online"
 
 
 def test_pool_promises_nothing_between_the_return_of_a_node_and_its_next_reading(follow, monkeypatch):

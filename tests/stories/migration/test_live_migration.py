@@ -184,9 +184,9 @@ def test_migration_from_right_click_to_result(
     assert not any(bar.sent for bar in graphs.passes.bars)
     why = " ".join(dialog.answer.brief.details[1].lines)
     speed = dialog.answer.brief.details[1].lines[-1]
-    assert ("Compression and zero pages" in speed) == (lab == "todays-business")
-    assert "zero pages" in why
-    assert speed.endswith("The link is the limit.") == (lab == "article-lab")
+    assert ("Compression and skipping empty memory" in speed) == (lab == "todays-business")
+    assert "empty memory" in why
+    assert speed.endswith("That's the full speed of the link.") == (lab == "article-lab")
     assert speed.startswith("1.2 GB/s") == (lab == "todays-business")
     # The click starts the clock. The end that the verdict names is that of the dashed line.
     session.set_speed(2.0)

@@ -286,7 +286,7 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     form["format disk"].value = False
     assert [option.name for option in form.volumes.options] == ["Volume2", "Volume1", "Local disk of ASH"]
     form["disk place"].value = form.volumes.options[1].place
-    qtbot.waitUntil(lambda: "This slows " in str(dialog.answer.brief.details))
+    qtbot.waitUntil(lambda: "are slower." in str(dialog.answer.brief.details))
     assert label_text(dialog, "verdict").startswith("Volume1 would be 99")
     assert dialog.verdict.property("tone") == "warning", "no VM pauses yet"
     assert cards_of(dialog) == [("SCSI 0", "0  System"), ("SCSI 0", "1  DVD"), ("SCSI 0", "MAIL-disk1")]
@@ -319,7 +319,7 @@ def test_best_volume_follows_the_size_and_a_filled_volume_does_not_end_in_green(
     form = dialog.form
     until_verdict(qtbot, dialog, " in all, ")
     assert (dialog.answer.brief.rating, dialog.answer.brief.remarks) == (Rating.GOOD, ())
-    assert "Whether the guest puts the disk to use." in " ".join(dialog.answer.brief.details[0].lines)
+    assert "Whether the guest brings the disk online." in " ".join(dialog.answer.brief.details[0].lines)
     own_volume = form.volumes.chosen
     form["disk kind"].value = DiskKind.FIXED
     form["disk size"].value = 9 * TIB

@@ -15,11 +15,13 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, parse_bytes
+from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.shipped import shipped_file
 from live_dialogs import assert_in_view, assert_moves, assert_working, last_value, pause, right_click
 from memory_cases import CASES
 from memory_labs import dynamic_guest, memory_record
@@ -113,8 +115,9 @@ def assert_ends_at_the_engines_values(qtbot, dialog):
     assert layers == pytest.approx(sample_.node_memory_bytes[vm.owner])
 
 
-def test_balloon_inflates_in_the_test_lab(qtbot, furnished):
-    app = furnished(sample("article-lab"))
+def test_balloon_inflates_in_the_test_lab_as_the_guide_says(qtbot, furnished):
+    page = shipped_file("guide/2-virtual-machines/4-memory-and-processors.md").read_text(encoding="utf-8")
+    app = furnished(sample(newest_edition("article-lab")))
     usual = {vm.id: vm.load.memory for vm in cluster_of(app).vms.values()}
     dialog = opened(qtbot, app, "APP01", speed=10)
     chart, gauge, slider = dialog.graphs.chart, dialog.graphs.gauge, dialog.form.trial.slider
@@ -127,6 +130,7 @@ def test_balloon_inflates_in_the_test_lab(qtbot, furnished):
     slider.setSliderDown(True)
     slider.setValue(slider.maximum() // 2)
     says(qtbot, dialog, "At its peak it will take 3.6 GB")
+    assert "to 3 GB. APP01 receives 3.6 GB" in page
     assert not app.bridge.pace.playing
     slider.setSliderDown(False)
     assert_moves(qtbot, chart)
@@ -141,14 +145,17 @@ def test_balloon_inflates_in_the_test_lab(qtbot, furnished):
     until(qtbot, lambda: gauge.shares.assigned_bytes == 2458 * MIB)
     assert_ends_at_the_engines_values(qtbot, dialog)
     assert gauge.shares.balloon_bytes == (3687 - 2458) * MIB
+    assert f"to 2 GB. The balloon returns {gauge.shares.balloon_bytes / GIB:.1f} GB" in page
     assert gauge.span(2458 * MIB, 3687 * MIB).height() > 40, "a balloon that one can see"
     level = gauge.mapTo(dialog, QPoint()).y() + gauge.span(0, 2458 * MIB).top()
     assert level == pytest.approx(chart.canvas.mapTo(dialog, QPoint()).y() + chart.pixel_of(2458 * MIB))
 
     click(qtbot, dialog, "squeeze")
-    until(qtbot, lambda: gauge.shares.balloon_bytes > 1400 * MIB)
+    says(qtbot, dialog, "APP01 has less than its buffer")
+    until(qtbot, lambda: gauge.shares.balloon_bytes > 256 * MIB)
     assert_ends_at_the_engines_values(qtbot, dialog)
     says(qtbot, dialog, "out of memory")
+    assert "the balloon takes most of APP01's buffer" in page
 
     # The usual load is remembered after the dialog closes.
     dialog.close()
@@ -191,7 +198,7 @@ def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot
     assert named(app, "WEB01").memory.settings == MemorySettings(8 * GIB, 3 * GIB, 24 * GIB, dynamic=True)
     assert dialog.graphs.gauge.shares.balloon_bytes > GIB
     assert dialog.job.phase is JobPhase.DONE
-    assert "The other VMs can't fill HOST1." in label_text(dialog, "trial note")
+    assert "HOST1 has enough memory even if the other VMs reach their maximum." in label_text(dialog, "trial note")
     assert dialog.form.trial.squeeze.text() == "&Inflate balloon"
     assert dialog.graphs.node_bar.isVisible()
     click(qtbot, dialog, "squeeze")

@@ -124,7 +124,7 @@ def test_what_was_not_read_looks_unknown_everywhere(furnished, tmp_path):
     assert {name: text for name, (text, rating) in looks.items() if rating is not Rating.GOOD} == {
         "HV3": "Up, not read",
         "APP01": "Off (assumed)",
-        "Volume2": "Direct, size not read",
+        "Volume2": "Online, size not read",
     }
     ballots = count_votes(view.cluster, view.quorum_status).ballots
     assert [ballot.drawing for ballot in ballots[1:3]] == [("server-2", "good"), ("server-2", "muted")]

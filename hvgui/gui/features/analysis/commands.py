@@ -67,6 +67,6 @@ REPORT_COMMANDS = (
         run=opens("features.analysis.health_report_dialog:health_report_dialog"),
         reason=no_lab,
         changes=False,
-        explanation="Saves the findings, their fixes and what has changed as one page to print or hand on.",
+        explanation="Saves the findings, their fixes and what has changed as one page to print or pass on.",
     ),
 )

@@ -343,7 +343,7 @@ def _first_sides(context: CommandContext) -> dict[NodeId, int]:
 
 
 def _return_choices() -> dict[float | None, str]:
-    choices: dict[float | None, str] = {None: tr("When I say so")}
+    choices: dict[float | None, str] = {None: tr("When I restore it")}
     for seconds in _RETURNS_SECONDS:
         choices[seconds] = tr("After {span}", span=format_seconds(seconds))
     return choices

@@ -88,5 +88,5 @@ def check_lines(report: HealthReport) -> Iterator[BasisLine]:
         ("Not checked", report.not_checked, Rating.UNKNOWN),
     ):
         if phrases:
-            count = counted(len(phrases), "{count} point", "{count} points")
+            count = counted(len(phrases), "{count} item", "{count} items")
             yield BasisLine(tr(title), count, tone, "\n".join(map(capitalized, phrases)), "basis")

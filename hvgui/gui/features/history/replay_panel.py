@@ -136,7 +136,7 @@ class ReplayPanel(QWidget):
         for number, row in enumerate(self.rows):
             row.setVisible(number < len(helpful))
             enable_unless(row.button, why_no_lab, tip)
-        tip = tr("Opens the cluster as it was before in a new lab, and repeats the failure.")
+        tip = tr("Repeats the failure in a new lab, which starts just before it.")
         enable_unless(self.replay_button, why_no_lab, tip)
 
     def _basis_text(self) -> str:
@@ -147,7 +147,7 @@ class ReplayPanel(QWidget):
             return tr("Replaying the failure...")
         if advice is None or advice.cluster_ns is None:
             return ""
-        return tr("Simulated on the cluster of {moment}", moment=clock_seconds(advice.cluster_ns))
+        return tr("Simulated from the state at {moment}", moment=clock_seconds(advice.cluster_ns))
 
     def _try(self, number: int, _is_checked: bool = False) -> None:
         if self.work.advice is not None:

@@ -37,7 +37,7 @@ def outlook_view(job: Job[Any], before: PlaceSize, after: PlaceSize, past: PastU
     if past.trend is None:
         days = _YEAR_DAYS
         used = _allowed_growth(now, before, after)
-        note = tr("Its growth isn't known. The band shows how fast it may grow for each size to last a year.")
+        note = tr("Its growth isn't known. The lines show what growth would fill the old and the new size in a year.")
     else:
         days = min(_MAX_DAYS, max(_MIN_DAYS, past.trend.days_until_used(after.room_bytes) or _YEAR_DAYS))
         used = _expected_growth(now, days, after.used_bytes, past.trend)
@@ -66,7 +66,7 @@ def unread_use_view(job: Job[Any], extension: LunExtension, use: SpaceUse) -> Gr
     if not extension.is_old_size_assumed:
         edges = (files.measured, (np.array(span), np.full(2, old_bytes)))
         curves.append(Curve("", ColorRole.LIMIT, edges=edges, edge_labels=(tr("minimum use"), tr("maximum use"))))
-        note = tr("Its used space isn't known. It's somewhere in the gray band.")
+        note = tr("Its used space isn't known. It's between the minimum and the maximum shown.")
     return GraphView("use", tr("Size"), Quantity.BYTES, lambda: curves, span=lambda: span, note=note, is_measured=False)
 
 

@@ -166,13 +166,13 @@ def heartbeat_rows(cluster_view: ClusterView, node: NodeId) -> tuple[tuple[str, 
     if missed is not None:
         lacking = tr("{missed} of {all} until the node counts as down", missed=missed, all=threshold)
     rows = [
-        (tr("Heard by"), _heard_by(cluster, node)),
+        (tr("Heartbeats reach"), _heard_by(cluster, node)),
         (tr("Missed heartbeats"), lacking),
         (tr("Failure detected after"), detection_range(cluster.heartbeat, distance)),
     ]
     deaf = _not_heard(cluster, node)
     if deaf:
-        return (*rows[:1], (tr("Not heard by"), deaf), *rows[1:])
+        return (*rows[:1], (tr("Heartbeats don't reach"), deaf), *rows[1:])
     return tuple(rows)
 
 

@@ -154,6 +154,6 @@ def use_text(lun: Lun) -> str:
 _USES = {
     LunUse.AVAILABLE: "Available storage",
     LunUse.VM: "Virtual machine storage",
-    LunUse.SHARED_VOLUME: "Cluster shared volume",
+    LunUse.SHARED_VOLUME: "Cluster Shared Volume",
     LunUse.WITNESS: "Disk witness in quorum",
 }

@@ -29,7 +29,7 @@ from hvgui.requests.verdicts.storage_statements import fullness
 
 _State = tuple[str, Rating]
 _VOLUME_STATES = {
-    VolumeState.DIRECT: ("Direct", Rating.GOOD),
+    VolumeState.DIRECT: ("Online", Rating.GOOD),
     VolumeState.REDIRECTED: ("Redirected", Rating.WARNING),
     VolumeState.MAINTENANCE: ("Exclusive access", Rating.WARNING),
     VolumeState.OFFLINE: ("Offline", Rating.BAD),

@@ -39,7 +39,7 @@ def _why_no_skip(context: CommandContext) -> str:
     panes = main_window_of(context).panes
     if panes is None or panes.can_skip_ahead:
         return no_lab(context)
-    return tr("No job is running, and this page shows nothing to wait for.")
+    return tr("There is nothing to wait for: no job is running.")
 
 
 def _next_speed(context: CommandContext, steps: int) -> float | None:

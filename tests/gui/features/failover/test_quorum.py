@@ -179,12 +179,12 @@ def test_missed_heartbeats_are_counted_from_the_moment_of_silence() -> None:
 def test_node_shows_which_nodes_hear_it_and_over_which_network(office_facts: ClusterView) -> None:
     cluster = office_facts.cluster
     rows = dict(heartbeat_rows(office_facts, NodeId(0)))
-    assert rows["Heard by"].startswith("HV02 over Client")
+    assert rows["Heartbeats reach"].startswith("HV02 over Client")
     assert rows["Failure detected after"] == "5.0 s to 6.0 s"
     for network in cluster.networks.values():
         cluster.put(replace(network, partition=((NodeId(0),),)))
     rows = dict(heartbeat_rows(office_facts, NodeId(0)))
-    assert (rows["Heard by"], rows["Not heard by"]) == ("None", "HV02, HV03")
+    assert (rows["Heartbeats reach"], rows["Heartbeats don't reach"]) == ("None", "HV02, HV03")
     assert detection_range(HeartbeatSettings(250, 3)) == "750 ms to 1.0 s"
 
 

@@ -468,7 +468,7 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
     play(context.bridge, context.session, [Frame(90 * NANOSECONDS, Pace(), ended_tasks=(failed,))])
     dialog.redraw()
     rows = dialog.page.list.rows()
-    assert [row.status for row in rows] == ["Nobody noticed", "Failed", "Waiting"]
+    assert [row.status for row in rows] == ["Not noticed", "Failed", "Waiting"]
     assert rows[0].figures == "43 s, blackout 120 ms"
     assert _spoken(dialog) == ("NODE2 crashed; Moving the VMs; 0 in progress, 1 queued; 1 of 3 moved.", "bad")
     assert dialog.buttons.cancel.text() == "Run in &background", "one of them still runs"

@@ -32,7 +32,7 @@ def cluster(tmp_path: Path) -> Cluster:
 def test_checks_give_no_all_clear_when_another_node_is_unread(cluster: Cluster) -> None:
     lines = DrainDraft(checks=(CheckedRequest(DrainNode(NodeId(1)), ()),)).what_was_checked(cluster).lines
     assert "This forecast isn't certain, because HV3 couldn't be read." in lines
-    assert not any("nothing in the way" in line for line in lines)
+    assert not any("all checks passed" in line for line in lines)
 
 
 @pytest.mark.parametrize("goal", [Goal.SHUT_DOWN, Goal.FAIL_BACK])

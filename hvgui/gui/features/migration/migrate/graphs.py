@@ -167,7 +167,9 @@ class MigrationGraphs(QWidget):
             memory = curves.memory_curves(course, history, since_seconds)
         if time_range is not None:
             memory[0] = memory[0].with_range(span.start_seconds, time_range)
-        self.memory.setToolTip(tr("What the target reserves, and then what it lacks, including what has changed."))
+        self.memory.setToolTip(
+            tr("First the memory that the target reserves, and then the memory that is left to copy.")
+        )
         self._draw(self.memory, memory, span, blackout)
         self._drawn = (course, span)
         self._draw_other_graphs(course, span)

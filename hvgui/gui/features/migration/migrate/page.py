@@ -156,7 +156,7 @@ class MigratePage(Page):
         self.room.hide()
         _show_text(self.subject, _whereabouts(self._job.cluster, scene))
         networks = network_names(self._job.cluster, scene)
-        _show_text(self.speed, tr("Over {networks}", networks=networks) if networks else "")
+        _show_text(self.speed, tr("Network: {networks}", networks=networks) if networks else "")
         clients = scene.vm.clients
         is_counted = counts_clients(self._job.cluster, (scene.vm.id,))
         shows_connections = is_counted and clients.connections > 0 and not self._job.is_for_several

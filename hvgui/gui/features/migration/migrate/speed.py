@@ -19,15 +19,15 @@ from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_networks import added_networks
 
 _LIMITS = {
-    SpeedLimit.LINK: "The link is the limit.",
+    SpeedLimit.LINK: "That's the full speed of the link.",
     SpeedLimit.SHARED_LINK: "It shares the link with other traffic.",
-    SpeedLimit.LATENCY: "The network's latency is the limit, not its speed.",
-    SpeedLimit.STREAM: "It uses a single TCP/IP connection, which can't fill the link. That speed is an estimate.",
-    SpeedLimit.COMPRESSION: "The processors can't compress fast enough to fill the link. That speed is an estimate.",
-    SpeedLimit.SMB_LIMIT: "The bandwidth limit for SMB holds it back, not the link.",
-    SpeedLimit.PLATFORM: "The platform's cap on migrations is the limit, not the link.",
+    SpeedLimit.LATENCY: "The network's latency keeps it from using the link's full speed.",
+    SpeedLimit.STREAM: "One TCP/IP connection can't use the link's full speed. Its speed is an estimate.",
+    SpeedLimit.COMPRESSION: "Compressing the memory is slower than sending it. Its speed is an estimate.",
+    SpeedLimit.SMB_LIMIT: "The link is faster, but the bandwidth limit for SMB allows no more.",
+    SpeedLimit.PLATFORM: "The link is faster, but this lab limits the speed of migrations.",
 }
-_MEASURED_SMB = "Past migrations over SMB weren't faster, so that is taken as the limit."
+_MEASURED_SMB = "hvgui assumes this speed because past migrations over SMB weren't faster."
 
 
 def network_names(cluster: Cluster, scene: MigrationScene) -> str:
@@ -86,9 +86,9 @@ def _shrinking_text(result: MigrationResult | None) -> str:
     first_pass = result.memory_passes[0]
     values = {"memory": format_bytes(first_pass.memory_bytes), "sent": format_bytes(first_pass.sent_bytes)}
     if result.compressed and result.zero_bytes:
-        return tr("Compression and zero pages shrink {memory} to {sent}.", **values)
+        return tr("Compression and skipping empty memory shrink {memory} to {sent}.", **values)
     if result.compressed:
         return tr("Compression shrinks {memory} to {sent}.", **values)
     if result.zero_bytes:
-        return tr("Skipping zero pages shrinks {memory} to {sent}.", **values)
+        return tr("Skipping empty memory shrinks {memory} to {sent}.", **values)
     return ""

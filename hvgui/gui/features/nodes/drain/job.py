@@ -91,7 +91,7 @@ class DrainDraft(Draft):
         lines = [*map(str, self.problems), *uncertainties]
         for request, problems in self.checks:
             if not problems and not uncertainties:
-                lines.append(tr("{request}: the checks have found nothing in the way.", request=request.title(cluster)))
+                lines.append(tr("{request}: all checks passed.", request=request.title(cluster)))
         return Detail("What was checked", tuple(dict.fromkeys(lines)))
 
 

@@ -44,7 +44,7 @@ class BusyList(PaintedChart):
     """A table of the busiest VMs. A column without any measurement is left out."""
 
     def __init__(self, parent: QWidget) -> None:
-        super().__init__("busy list", tr("Who keeps it busy"), parent)
+        super().__init__("busy list", tr("Busiest VMs"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.rows: tuple[BusyRow, ...] = ()
         self.when_empty = ""

@@ -70,17 +70,17 @@ class VolumeTab(QScrollArea):
         page = PageGround(self.viewport())
         self.space_bar = SpaceBar(page, bar_lines=3.3)
         self.used = Label(role="strong", name="used space")
-        self._space_panel = _panel(page, tr("What takes the space"), self.used, self.space_bar)
+        self._space_panel = _panel(page, tr("Space in use"), self.used, self.space_bar)
 
         self.reach_picture = ReachPicture(page)
         self._reach_sign = ToneIcon(page, pixels=16)
         self._reach_sentence = WrappedLabel(name="reach sentence")
         sentence = hbox(self._reach_sign, (self._reach_sentence, 1), spacing=6)
-        reach_panel = _panel(page, tr("How the nodes reach it"), spring(), sentence, (self.reach_picture, 1))
+        reach_panel = _panel(page, tr("Access by node"), spring(), sentence, (self.reach_picture, 1))
 
         self.busy_list = BusyList(page)
         self._unmeasured = Label(role="small", name="unmeasured vms")
-        busy_panel = _panel(page, tr("Who keeps it busy"), self._unmeasured, (self.busy_list, 1))
+        busy_panel = _panel(page, tr("Busiest VMs"), self._unmeasured, (self.busy_list, 1))
 
         self.graphs = VolumeGraphs(self._view.bridge, page)
         self.graphs.setMinimumHeight(_MIN_GRAPH_HEIGHT)

@@ -56,9 +56,9 @@ def week_views(job: Job[Any], vms: Sequence[VirtualMachine], place: StoragePlace
         full_bytes = now_bytes + room_bytes
         is_near = full_bytes <= _MAX_LIMIT_FACTOR * max(ends_bytes)
         limits.append(LimitLine(full_bytes, tr("Then {place} would be full", place=name), ColorRole.SECOND, is_near))
-    note = "How much {vm} writes wasn't read. The band shows examples, as shares of its data."
+    note = "How much {vm} writes wasn't read. The lines are examples."
     if unread_bytes:
-        note = "How much {vm} writes wasn't read. The band shows examples, with unread disks taken as full."
+        note = "How much {vm} writes wasn't read. The lines are examples, and assume that unread disks are full."
     view = GraphView(
         "week",
         title,
@@ -100,5 +100,5 @@ def lost_changes_view(job: Job[Any], vm: VirtualMachine, taken_seconds: float, l
         note = tr("How much {vm} has written wasn't read.", vm=vm.name)
         if data_bytes:
             curve = replace(curve, edges=edges, edge_labels=_example_labels())
-            note += " " + tr("The band shows examples, as shares of its data.")
+            note += " " + tr("The lines are examples.")
     return GraphView("changes", title, Quantity.BYTES, lambda: [curve], span=lambda: span, note=note, is_measured=False)

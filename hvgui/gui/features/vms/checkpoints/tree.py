@@ -208,7 +208,7 @@ def settings_lines(cluster: Cluster, vm: VirtualMachine, checkpoint: Snapshot) -
         (tr("Written since"), format_bytes(grown_bytes(vm.snapshots, checkpoint.id, vm.current_snapshot, vm.disks))),
         (tr("Virtual processors"), with_mark(str(checkpoint.vcpus), cluster, vm, Input.VM_PROCESSORS)),
         (tr("Startup memory"), with_mark(format_bytes(settings.startup_bytes), cluster, vm, Input.VM_MEMORY)),
-        (tr("Dynamic memory"), dynamic if settings.dynamic else tr("No")),
+        (tr("Dynamic Memory"), dynamic if settings.dynamic else tr("No")),
         (tr("Processor compatibility"), tr("Yes") if checkpoint.processor_compatibility else tr("No")),
         *other_settings,
         *((tr("Disk {name}", name=disk.name), disk.path) for disk in checkpoint.disks),

@@ -88,7 +88,8 @@ def _status(outlook: MemoryOutlook) -> Iterator[str]:
         return
     settings = vm.memory.settings
     yield tr(
-        "Target {target} (demand plus buffer, within the limits), pressure {pressure}, status {status}.",
+        "It should get {target}: demand plus buffer, between minimum and maximum. "
+        "Its demand is {pressure} % of its assigned memory, and its memory status is {status}.",
         target=format_bytes(target_bytes(demand_bytes, settings)),
         pressure=f"{pressure(demand_bytes, vm.assigned_bytes):.0f}",
         status=tr(MEMORY_STATES[memory_status(demand_bytes, vm.assigned_bytes, settings.buffer_percent)]),

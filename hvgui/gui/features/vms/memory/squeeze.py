@@ -103,9 +103,9 @@ def _by_rivals(cluster: Cluster, vm: VirtualMachine, peak: _Peak) -> Squeeze | N
 
 
 def _by_own_demand(cluster: Cluster, vm: VirtualMachine, peak: _Peak, balloon_bytes: float) -> Squeeze:
-    why = tr("The other VMs can't fill {node}.", node=cluster.nodes[vm.owner].name)
+    why = tr("{node} has enough memory even if the other VMs reach their maximum.", node=cluster.nodes[vm.owner].name)
     if is_squeezed(cluster, vm) or _wanted_by(rivals_of(cluster, vm)) > cluster.free_bytes_on(vm.owner):
-        why = tr("The other VMs can't take more from {vm}.", vm=vm.name)
+        why = tr("{vm} can't lose any more memory to the other VMs.", vm=vm.name)
     demand_bytes = min(_final_demand_bytes(vm), _without_buffer(vm, vm.assigned_bytes))
     if vm.assigned_bytes - vm.memory.settings.least_bytes >= 2 * _VISIBLE_SHARE * vm.assigned_bytes:
         remedy = tr("Lowering the demand inflates the balloon.")

@@ -121,13 +121,15 @@ def _assumptions(job: AddDiskJob) -> Iterator[str]:
         if any(zeroing_offload(job.cluster, disk).is_metadata_only for disk in job.added.created):
             yield tr("The node writes no zeros, because of ReFS or ODX. The time rests on one published test.")
         else:
-            yield tr("All {size} are written, as fast as the storage allows. ReFS or ODX would skip that.", size=size)
+            yield tr(
+                "All {size} are filled with zeros, at the storage's full speed. ReFS or ODX would skip that.", size=size
+            )
         yield tr("A fixed-size disk takes its whole space on a volume from the start.")
     if job.added.formats:
         yield tr("The time for formatting is an estimate.")
     if not source_of(job.cluster, RecordFact.GUEST_SYSTEM, job.vm).is_known:
         yield tr("The guest is assumed to run Windows.")
-    yield tr("The forecast spreads the guest's load evenly over its formatted disks.")
+    yield tr("The guest uses all its formatted disks equally.")
 
 
 # After its end
