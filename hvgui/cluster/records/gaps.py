@@ -442,11 +442,14 @@ class RecordFact(enum.Enum):
     WORKGROUP = "domain membership"
     # Of a volume
     FILE_SYSTEM = "file system"
+    """Also of a node's drive."""
     VOLUME_FOLDER = "folder"
     USED_SPACE = "used space"
     DIRECT_ACCESS = "access of the nodes"
     # Of a storage system
     ODX = "support for ODX"
+    # Of the cluster
+    POOL_DRIVES = "pool's drives"
 
 
 class AbsentSetting(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -100,6 +100,8 @@ MEASURED_WEEK = Origin(Source.MEASURED, "a week of history")
 RECORDED_WEEK = Origin(Source.MEASURED, "a week in the recording")
 """The same, if hvgui has recorded them."""
 WHOLE_WEEKS = (MEASURED_WEEK, RECORDED_WEEK)
+SIZED_FOR_TABLE = Origin(Source.ASSUMED, "as large as the disks need")
+"""The size of a volume that was planned for the VMs of a table. Its share in use is part of that plan."""
 
 
 class SharedOrigin(msgspec.Struct, frozen=True, gc=False):

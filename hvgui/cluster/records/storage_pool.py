@@ -286,11 +286,6 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     rebalance: Rebalance | None = None
 
     @property
-    def are_drives_assumed(self) -> bool:
-        """Return whether an import has made up the drives. Those have no model or serial number."""
-        return bool(self.assumed) and not any(drive.model or drive.serial for drive in self.drives)
-
-    @property
     def doubt(self) -> str:
         """Return the assumptions behind the pool's verdicts as sentences, if there are any."""
         if self.assumed:

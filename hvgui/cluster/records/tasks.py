@@ -164,7 +164,7 @@ class ImportOrigin(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class Guess(enum.Enum):
-    """What isn't known about a real cluster, although a duration depends on it."""
+    """Why a duration is a range, as stored labs name it. `rules/time_ranges.py` gets that from `source_of`."""
 
     STORAGE_SPEED = "storage speed"
     EARLIER_COPIES = "earlier copies"

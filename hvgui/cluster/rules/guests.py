@@ -16,7 +16,6 @@ from functools import lru_cache
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.storage import (
     LETTERS,
     NEW_DISK,
@@ -29,7 +28,7 @@ from hvgui.cluster.records.storage import (
     VirtualDisk,
     with_one_volume,
 )
-from hvgui.cluster.records.vm_settings import AS_INSTALLED, Guest, Load, ReportedMemoryStatus
+from hvgui.cluster.records.vm_settings import AS_INSTALLED, Guest, Load
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Profile, capabilities
 from hvgui.cluster.values.units import MIB
@@ -119,18 +118,6 @@ def _system_named(name: str) -> GuestSystem:
 def is_linux(guest: Guest) -> bool:
     """Return whether a guest runs Linux."""
     return system_of(guest) is _LINUX
-
-
-def may_lack_components(vm: VirtualMachine) -> bool:
-    """Return whether a real guest has given no sign of its integration services. It may have them all the same.
-
-    They are separate services, so any one that answers shows that they are installed.
-    """
-    if not vm.is_running or vm.reported.heartbeat not in (GuestHeartbeat.NO_CONTACT, GuestHeartbeat.ERROR):
-        return False
-    has_memory_driver = vm.memory_status not in (None, ReportedMemoryStatus.SILENT)
-    has_answered = has_memory_driver or bool(vm.reported.addresses) or not vm.guest.is_system_assumed
-    return vm.guest.integration_components and not has_answered
 
 
 def starts_with_uefi(guest: Guest) -> bool:

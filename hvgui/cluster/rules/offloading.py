@@ -74,7 +74,7 @@ def may_be_on_unread_refs(cluster: Cluster, file: VirtualDisk) -> bool:
     if file.local_node not in cluster.nodes or is_on_system_drive(cluster, file.local_node, file.path):
         return False
     drive = drive_of(cluster, file)
-    return drive is None or drive.file_system is None
+    return drive is None or not source_of(cluster, RecordFact.FILE_SYSTEM, drive).is_known
 
 
 def why_no_refs(profile: Profile) -> str:

@@ -10,12 +10,17 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.failover import GroupSets
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.past_migrations import PastMigrations
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, usual_heartbeat
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vm_settings import MoveType, first_level_of
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.releases.profiles import Profile, capabilities, runs_version
-from hvgui.cluster.rules.calibration import with_calibration
+from hvgui.cluster.releases.profiles import PROFILES, Profile, capabilities, runs_version
+
+_FITTED = (
+    *("setup_seconds", "reserve_bytes_per_second", "least_zero_share"),
+    *("stream_bytes_per_second", "smb_bytes_per_second", "compression_core_bytes_per_second"),
+)
 
 
 def on_release(record: ClusterRecord, profile: Profile) -> ClusterRecord:
@@ -94,3 +99,19 @@ def _without_shares(record: ClusterRecord) -> ClusterRecord:
 
     vms = tuple(replace(vm, disks=tuple(map(moved, vm.disks))) for vm in record.vms)
     return replace(record, volumes=tuple(volumes.values()), vms=vms)
+
+
+def with_calibration(after: Profile, before: Profile, past: PastMigrations) -> Profile:
+    """Return a cluster's next profile with its calibrated times, because the hardware stays the same.
+
+    Times that the next profile has of its own stay: those of a release that migrates differently, or of a scenario.
+    """
+    if past.within_share is None:
+        return after
+    usual = PROFILES.get(before.name, before).timings
+    if PROFILES.get(after.name, after).timings != usual:
+        return after
+    calibrated = {
+        name: getattr(before.timings, name) for name in _FITTED if getattr(after.timings, name) == getattr(usual, name)
+    }
+    return replace(after, timings=replace(after.timings, **calibrated))

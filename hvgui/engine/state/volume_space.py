@@ -15,7 +15,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, memory_file_lun
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.sources import note_new_assumption, origin_of
+from hvgui.cluster.rules.knowledge.sources import note_new_assumption
 from hvgui.cluster.rules.node_drives import drive_title
 from hvgui.cluster.rules.thin_volumes import ALERT_SHARE, is_above_alert, is_full, room_bytes
 from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place
@@ -56,15 +56,13 @@ def with_assumed_room(world: World, volume: Volume, more_bytes: int) -> Volume:
         return volume
     if source_of(cluster, Input.VOLUME_SIZE, volume).is_known:
         return volume
-    origin = origin_of(cluster, Input.VOLUME_SIZE, volume)
     # At least twice the size, so that growing disks don't ask again each minute.
     added_bytes = max(volume.size_bytes, more_bytes) + CRITICAL_FREE_BYTES
     larger = replace(volume, size_bytes=volume.size_bytes + added_bytes)
     lun = cluster.luns[volume.lun]
     cluster.put(replace(lun, size_bytes=lun.size_bytes + added_bytes))
     cluster.put(larger)
-    if origin is not None:
-        note_new_assumption(cluster, Input.VOLUME_SIZE, larger)
+    note_new_assumption(cluster, Input.VOLUME_SIZE, larger)
     text = f"The size of {volume.name} wasn't read. The lab now assumes {format_bytes(larger.size_bytes)}"
     world.log_event("size-assumed", text)
     return larger

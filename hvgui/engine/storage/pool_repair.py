@@ -27,6 +27,7 @@ from hvgui.cluster.records.storage import HOT_SHARE
 from hvgui.cluster.records.storage_pool import SLAB_BYTES, Drive, DriveState, PoolVolume, Repair, StoragePool
 from hvgui.cluster.records.tasks import Operation, TaskState
 from hvgui.cluster.rules.connectivity import are_joined
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_capacity import (
     ASSUMED_IOPS,
     READ_SHARE,
@@ -39,7 +40,6 @@ from hvgui.cluster.rules.pool_capacity import (
 from hvgui.cluster.rules.pool_health import PoolOutage, pool_volume_name, repair_progress, why_unhealthy
 from hvgui.cluster.rules.storage_access import redirection_networks, storage_networks
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.portable_math import expm1
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_seconds, in_seconds, nanoseconds
@@ -448,7 +448,7 @@ def _log_begun_repairs(world: World, luns: list[LunId]) -> None:
     seconds = max(part.seconds_left for part in parts)
     if math.isfinite(seconds):
         text += f", which takes about {format_seconds(rounded(seconds))}"
-    world.log_event("repair-began", marked(text, pool.are_drives_assumed), details=about_pool(cluster, *luns))
+    world.log_event("repair-began", with_pool_mark(text, cluster), details=about_pool(cluster, *luns))
 
 
 def _begin_operation(world: World, lun: LunId) -> None:

@@ -12,9 +12,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.storage_pool import StoragePool
 from hvgui.cluster.records.tasks import Operation, TaskState
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.values.ids import NodeId, TaskId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.engine.state import operations
 from hvgui.engine.state.event_details import about_pool
@@ -100,4 +100,4 @@ def report(world: World) -> None:
         cluster.put(cluster.operations.begun(Operation(TaskId(world.last_task), REBALANCE, name, world.now_ns)))
         takes = format_seconds(rounded(moving.left_bytes / moving.bytes_per_second))
         text = f"The rebalance of {name} began: {format_bytes(moving.left_bytes)} to move, which takes about {takes}"
-        world.log_event("rebalance-began", marked(text, cluster.pool.are_drives_assumed), details=about_pool(cluster))
+        world.log_event("rebalance-began", with_pool_mark(text, cluster), details=about_pool(cluster))

@@ -25,7 +25,7 @@ from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, VirtualD
 from hvgui.cluster.records.vm_settings import LoadCurve, MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
 from hvgui.cluster.records.windows_events import LogExcerpt
-from hvgui.cluster.rules.guests import may_lack_components
+from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.knowledge.fault_doubts import locked_vms
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve

@@ -17,13 +17,13 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     MEMORY_IN_USE,
     with_mark,
+    with_pool_mark,
 )
 from hvgui.cluster.rules.knowledge.source_table import source_table
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
 from hvgui.cluster.rules.pool_health import health, losses_of, outlook, pool_volume_name, present_outage
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.versions import platform_title
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_clock
 from hvgui.exchange.reports.rendering import render
 from hvgui.requests.core.problems import capitalized
@@ -168,7 +168,7 @@ def _pool(cluster: Cluster) -> PoolSection:
         ("Room for a repair", _room_for_repair(cluster)),
     )
     facts = [("Pool", cluster.sans[pool.san].name)]
-    facts += [(caption, marked(text, pool.are_drives_assumed)) for caption, text in space]
+    facts += [(caption, with_pool_mark(text, cluster)) for caption, text in space]
     states = health(cluster)
     outlooks = [outlook(cluster, loss) for loss in losses]
     volumes = []
@@ -197,7 +197,7 @@ def _drives(cluster: Cluster) -> Iterator[Cells]:
     def kinds(drives: Iterable[Drive]) -> str:
         counts = Counter(f"{format_bytes(drive.size_bytes)} {drive.media.value}" for drive in drives)
         text = ", ".join(f"{count} × {kind}" for kind, count in counts.items()) or "None"
-        return marked(text, cluster.pool.are_drives_assumed)
+        return with_pool_mark(text, cluster)
 
     away = present_outage(cluster).nodes
     for node in cluster.pool.nodes:

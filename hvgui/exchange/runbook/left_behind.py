@@ -47,7 +47,7 @@ def left_behind_by(request: Request, cluster: Cluster) -> tuple[str, ...]:
 @LEFT_BEHIND.register(*STOPS_VMS, ResizeVm, RestartWithMemory, MoveVm, QuickMigrate)
 def _stopped_vms(request: Request, cluster: Cluster) -> Iterator[str]:
     for vm in stopped_by(request, cluster):
-        is_stopped = f"{_on_any_node(vm)} | Where-Object {{ $_.State -ne 'Running' }}"
+        is_stopped = f"{_on_any_node(cluster, vm)} | Where-Object {{ $_.State -ne 'Running' }}"
         yield left_if(is_stopped, f"{vm.name} was stopped, and isn't running.")
 
 
@@ -72,7 +72,7 @@ def _new_vm_and_disk(request: NewVm, cluster: Cluster) -> Iterator[str]:
 def _remains_of_vm(request: DeleteVm, cluster: Cluster) -> Iterator[str]:
     vm = cluster.vms[request.vm]
     if vm.highly_available:
-        has_no_role = f"{_on_any_node(vm)} | Where-Object {{ -not $_.IsClustered }}"
+        has_no_role = f"{_on_any_node(cluster, vm)} | Where-Object {{ -not $_.IsClustered }}"
         yield left_if(has_no_role, f"{vm.name} still exists, but is no longer clustered.")
     if not request.delete_files:
         return
@@ -95,8 +95,8 @@ def _note_excluded_networks(request: LiveMigrate, _cluster: Cluster) -> Iterator
         yield f"Save-Value {_EXCLUDED} -Of 'excluded'"
 
 
-def _on_any_node(vm: VirtualMachine) -> str:
+def _on_any_node(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return a lookup that needs no role, and finds nothing once the VM is deleted."""
-    if has_id(vm):
+    if has_id(cluster, vm):
         return f"Get-NodeVM (Get-RunningNodes) | Where-Object {{ $_.Id -eq {quoted(vm.guid)} }}"
     return f"Get-NodeVM (Get-RunningNodes) | {where_name_is(vm.name)}"

@@ -46,7 +46,7 @@ def vms_in(request: Request, cluster: Cluster) -> list[VmId]:
 def role_ids(cluster: Cluster, vms: Iterable[VmId | None]) -> dict[str, str]:
     """Return the IDs of clustered VMs by the names of their roles, as literals. A VM that the lab made has none."""
     machines = (cluster.vms[vm] for vm in vms if vm is not None and vm in cluster.vms)
-    return {quoted(vm.role_name): quoted(vm.guid) for vm in machines if vm.highly_available and has_id(vm)}
+    return {quoted(vm.role_name): quoted(vm.guid) for vm in machines if vm.highly_available and has_id(cluster, vm)}
 
 
 def arc_warnings(cluster: Cluster, requests: Iterable[Request]) -> tuple[str, ...]:

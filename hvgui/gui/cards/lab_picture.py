@@ -11,14 +11,14 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import CPU_USAGE
+from hvgui.cluster.rules.knowledge.figures import CPU_USAGE, candidates_for
 from hvgui.cluster.rules.quorum import stays_until_ns
 from hvgui.cluster.rules.switches import NetworkOutages
-from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.cards.card_style import NO_SHADE
@@ -214,7 +214,11 @@ def _volume_card(cluster: Cluster, volume: Volume) -> VolumeCard:
 
 
 def _has_unread_vm(cluster: Cluster, tiles: tuple[VmTile, ...]) -> bool:
-    return is_imported(cluster) and any(cluster.vms[VmId(tile.vm)].unread_memory for tile in tiles)
+    candidates = candidates_for(cluster, Input.VM_MEMORY)
+    if not candidates:
+        return False
+    vms = (cluster.vms[VmId(tile.vm)] for tile in tiles if tile.vm in candidates)
+    return any(source_of(cluster, Input.VM_MEMORY, vm).is_stand_in for vm in vms)
 
 
 def _footer_of_absent_node(cluster: Cluster, tiles: tuple[VmTile, ...]) -> str:

@@ -13,6 +13,7 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
+    with_pool_mark,
 )
 from hvgui.cluster.rules.knowledge.last_known import last_known_of
 from hvgui.cluster.rules.pool_capacity import capacity
@@ -20,7 +21,6 @@ from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import releases_title
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed, in_seconds
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_contents, place_tint, place_title
@@ -72,7 +72,7 @@ def _pool(cluster_view: ClusterView, ref: Ref) -> StateLine:
         drives=counted(len(pool.drives), "{count} drive", "{count} drives"),
         raw=format_bytes(capacity(pool).raw_bytes),
     )
-    rest = marked(rest, pool.are_drives_assumed)
+    rest = with_pool_mark(rest, cluster_view.cluster)
     return _unless_usual(look_of(cluster_view.cluster, ref), rest)
 
 

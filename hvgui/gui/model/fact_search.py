@@ -6,9 +6,12 @@ import operator
 import re
 from typing import TYPE_CHECKING
 
+from hvgui.cluster.records.gaps import RecordFact
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.gui.model.vm_facts import VM_FACTS, FactValue, is_in_vlan
 
 if TYPE_CHECKING:
+    from hvgui.cluster.cluster import Cluster
     from hvgui.cluster.records.vms import VirtualMachine
     from hvgui.gui.model.cluster_view import ClusterView
 
@@ -28,7 +31,7 @@ def fits_fact(view: ClusterView, vm: VirtualMachine, field: str, wanted: str) ->
         return vm.is_running and wanted in (vm.reported.addresses or ())
     fact = VM_FACTS[field]
     value = fact.of(view, vm)
-    if field == "os" and vm.guest.is_system_assumed:
+    if field == "os" and not source_of(view.cluster, RecordFact.GUEST_SYSTEM, vm).is_known:
         return value.text.casefold().startswith(wanted)  # The rest names the system that is only simulated.
     if fact.unit is not None and (comparison := _COMPARISON.fullmatch(wanted)):
         unit = _UNIT_SECONDS.get(comparison["unit"], fact.unit)
@@ -53,7 +56,7 @@ def _is_address(text: str) -> bool:
     return "." in text or ":" in text
 
 
-def fact_found_by(vm: VirtualMachine, text: str) -> str:
+def fact_found_by(cluster: Cluster, vm: VirtualMachine, text: str) -> str:
     """Return the fact that plain search text matches: "ip", "vlan", "os", or "" for none.
 
     Such text is usually part of a VM's name, so "01" or "server" must not match every address or system.
@@ -66,4 +69,4 @@ def fact_found_by(vm: VirtualMachine, text: str) -> str:
         return "vlan" if is_in_vlan(vm, int(vlan)) else ""
     system = vm.guest.system.casefold()
     is_named = system.startswith(text) or (" " in text and text in system)
-    return "os" if is_named and not vm.guest.is_system_assumed else ""
+    return "os" if is_named and source_of(cluster, RecordFact.GUEST_SYSTEM, vm).is_known else ""

@@ -306,7 +306,7 @@ class SearchFilter(msgspec.Struct, frozen=True):
     def fits_vm(self, view: ClusterView, vm: VmId) -> bool:
         """Return whether a VM matches."""
         haystack = view.haystack(vm)
-        if self.anywhere not in haystack and not fact_found_by(view.cluster.vms[vm], self.anywhere):
+        if self.anywhere not in haystack and not fact_found_by(view.cluster, view.cluster.vms[vm], self.anywhere):
             return False
         if not self.terms:
             return True

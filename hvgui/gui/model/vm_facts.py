@@ -92,7 +92,7 @@ def _vlans(view: ClusterView, vm: VirtualMachine) -> FactValue:
 
 def _system(view: ClusterView, vm: VirtualMachine) -> FactValue:
     if not source_of(view.cluster, RecordFact.GUEST_SYSTEM, vm).is_known:
-        return FactValue(guest_system(vm.guest), tint=Ink.MUTED)
+        return FactValue(guest_system(view.cluster, vm), tint=Ink.MUTED)
     return FactValue(vm.guest.system)
 
 

@@ -21,9 +21,9 @@ from PySide6.QtWidgets import QSizePolicy
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_capacity import capacity, data_shares
 from hvgui.cluster.rules.pool_health import drive_name
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart
@@ -101,7 +101,7 @@ def cards_of(view: ClusterView) -> tuple[NodeDrives, ...]:
             if drive.key in missing or (drive.node, 0) in missing:
                 lacks = missing.get(drive.key, 0.0) / drive.size_bytes + missing.get((drive.node, 0), 0.0) / node_bytes
                 lines.append(tr("{size} to copy", size=format_bytes(lacks * drive.size_bytes)))
-        lines = [marked(line, pool.are_drives_assumed) for line in lines]
+        lines = [with_pool_mark(line, cluster) for line in lines]
         label = tr("{media} cache", media=MEDIA_TITLES[drive.media]) if drive.is_cache else ""
         is_weak = look.state == drive.warning
         return DriveSlot(

@@ -243,7 +243,7 @@ def _drive_used(view: ClusterView, drive: Drive) -> int | None:
 
 
 def _is_drive_assumed(view: ClusterView, _drive: Drive) -> bool:
-    return view.cluster.pool.are_drives_assumed
+    return source_of(view.cluster, RecordFact.POOL_DRIVES).is_guess
 
 
 DRIVE_TABLE = TableKind(

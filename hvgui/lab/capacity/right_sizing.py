@@ -18,7 +18,7 @@ from hvgui.cluster.records.sources import WHOLE_WEEKS, Input
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.capacity import OversizedVm, RightSizing
-from hvgui.cluster.rules.knowledge.sources import origin_of
+from hvgui.cluster.rules.knowledge.facts import explained_source
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory
@@ -47,7 +47,7 @@ def needed_processors(vcpus: int, busy_share: float, comfort: float = CPU_COMFOR
 
 def _measured_week(cluster: Cluster, vm: VirtualMachine, quantity: Input, curve: LoadCurve) -> Sequence[float]:
     """Return the hours of a load. Empty unless a whole week of it was measured."""
-    is_measured = curve.kind is CurveKind.RECORDED and origin_of(cluster, quantity, vm) in WHOLE_WEEKS
+    is_measured = curve.kind is CurveKind.RECORDED and explained_source(cluster, quantity, vm) in WHOLE_WEEKS
     return curve.recorded if is_measured else ()
 
 

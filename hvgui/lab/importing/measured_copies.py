@@ -8,7 +8,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind, TaskState
-from hvgui.cluster.rules.copy_speeds import san_of, with_copy_speeds
+from hvgui.cluster.rules.copy_speeds import san_of
+from hvgui.cluster.rules.knowledge.corrections import with_copy_speeds
 from hvgui.cluster.values.ids import SanId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.happenings import JobOutcome

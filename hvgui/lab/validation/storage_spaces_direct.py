@@ -9,9 +9,11 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.network import GIGABIT, Network
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.pool_health import (
     health,
@@ -47,7 +49,7 @@ def _pool_name(subject: ValidatedCluster) -> str:
 
 
 def _list_drives(subject: ValidatedCluster) -> Listing:
-    is_assumed = subject.cluster.pool.are_drives_assumed
+    is_assumed = source_of(subject.cluster, RecordFact.POOL_DRIVES).is_guess
     rows = tuple(
         (
             subject.name(drive.node),

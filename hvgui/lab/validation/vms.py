@@ -12,7 +12,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
-from hvgui.cluster.rules.guests import may_lack_components
+from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.lab.failures.crashes import try_harmful_crashes

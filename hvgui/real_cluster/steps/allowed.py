@@ -6,11 +6,10 @@ import re
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import GapCause
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.rules.knowledge.last_known import has_reading_missed, is_only_polled
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.plan import RunbookStep, code_of, literals_and_comments
-from hvgui.real_cluster.steps.evidence import is_unread
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for
 from hvgui.real_cluster.steps.kinds.kind import AS_RUNBOOK, only_as_runbook
 from hvgui.requests.checks.folder_checks import FOLDER_NOT_KNOWN
@@ -88,9 +87,8 @@ def _unread_settings_problems(request: Request, cluster: Cluster) -> Iterator[Pr
     vm = kind_for(request).vm_of(request, cluster)
     if vm is None:
         return
-    # All settings are assumed for a VM that only light readings have seen.
-    is_new = any(gap.cause in (GapCause.UNANSWERED, GapCause.PENDING) and vm.id in gap.vms for gap in cluster.gaps.gaps)
-    if is_new or not has_id(vm) or is_unread(kind_for(request).settings_topics, cluster.gaps.gaps, vm.owner, vm.id):
+    is_missed = has_reading_missed(cluster, kind_for(request).settings_topics, vm.owner, vm.id)
+    if is_missed or is_only_polled(cluster, vm.id) or not has_id(cluster, vm):
         yield Problem("unread", f"The settings of {vm.name} haven't been read.", "Wait until they are.")
 
 

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterable
+from collections.abc import Collection
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
 from hvgui.exchange.recording.live_readings import JobReading, LightReading
 from hvgui.exchange.recording.step_records import StepGoal
 
@@ -80,14 +80,7 @@ class GoalInReading:
 
     def lacks(self, topics: Collection[Topic], vm: VirtualMachine | None) -> bool:
         """Return whether these topics weren't read for a VM, or for the goal's node if the VM wasn't found."""
-        gaps = self.configuration.gaps.gaps
         if vm is not None:
-            return is_unread(topics, gaps, vm.owner, vm.id)
+            return has_reading_missed(self.configuration, topics, vm.owner, vm.id)
         node = next((node.id for node in self.configuration.nodes if self.is_own_node(node.name)), None)
-        return is_unread(topics, gaps, node, None)
-
-
-def is_unread(topics: Collection[Topic], gaps: Iterable[FactGap], node: NodeId | None, vm: VmId | None) -> bool:
-    """Return whether one of these topics had to be assumed for a VM or its node."""
-    lacking = (gap for gap in gaps if gap.topic in topics and gap.cause is not GapCause.NOT_ASKED)
-    return any(vm in gap.vms or node in gap.nodes or not (gap.vms or gap.nodes) for gap in lacking)
+        return has_reading_missed(self.configuration, topics, node, None)

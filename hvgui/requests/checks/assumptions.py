@@ -15,7 +15,6 @@ from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.rules.knowledge.assumptions import (
     Assumption,
     MoreNodeMemory,
@@ -25,13 +24,13 @@ from hvgui.cluster.rules.knowledge.assumptions import (
     SmallerVms,
 )
 from hvgui.cluster.rules.knowledge.corrections import with_node_memory
+from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.knowledge.facts import gap_of, source_of
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.knowledge.gaps import (
     doubt_on_free_memory,
     gap_clause,
     gap_remedy,
-    open_gaps_of,
 )
 from hvgui.cluster.rules.switches import uncommon_switches
 from hvgui.cluster.values.ids import NodeId
@@ -69,7 +68,7 @@ def with_assumed_memory(
     name = cluster.nodes[node].name
     question = f"It isn't known whether {name} has the memory for {vm.name}, because"
     instead = _more_node_memory(cluster, node, missing_bytes) or _smaller_vms(cluster, vm, node, missing_bytes)
-    gap = doubt_on_free_memory(cluster, node) or next(open_gaps_of(cluster, (Topic.VM_MEMORY,), (), vm.id), None)
+    gap = doubt_on_free_memory(cluster, node) or gap_of(cluster, Topic.VM_MEMORY, vm)
     if instead is not None and gap is not None:
         text = f"{question} {gap_clause(cluster, gap)}."
         return GuessedRefusal(refusal.code, text, gap_remedy(cluster, gap), instead=instead)

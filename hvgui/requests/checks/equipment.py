@@ -13,7 +13,7 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.vm_settings import IntegrationService, StopAction
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import may_lack_components
+from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.versions import has_version, release_of
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.assumptions import heartbeat_warnings

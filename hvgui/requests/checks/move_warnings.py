@@ -9,7 +9,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import GapCause, Topic
+from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import IntegrationService, MoveType, StopAction
@@ -42,7 +42,7 @@ _MAX_NAMED = 3
 
 def later_start_problems(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[Problem]:
     """Warn of what a guest only notices when it next starts on its new node."""
-    with_dynamic_mac = [vm.id for vm in vms if _is_linux_with_dynamic_mac(vm)]
+    with_dynamic_mac = [vm.id for vm in vms if _is_linux_with_dynamic_mac(cluster, vm)]
     if with_dynamic_mac:
         names = vm_names(cluster, with_dynamic_mac)
         text = f"Linux in {names} can lose its network settings with a new MAC address at its next start."
@@ -64,8 +64,8 @@ def _has_heartbeat(vm: VirtualMachine) -> bool:
     return vm.reported.heartbeat is GuestHeartbeat.OK
 
 
-def _is_linux_with_dynamic_mac(vm: VirtualMachine) -> bool:
-    if vm.guest.is_system_assumed or not is_linux(vm.guest):
+def _is_linux_with_dynamic_mac(cluster: Cluster, vm: VirtualMachine) -> bool:
+    if not is_linux(vm.guest) or not source_of(cluster, RecordFact.GUEST_SYSTEM, vm).is_known:
         return False
     return any(adapter.network is not None and not adapter.static_mac for adapter in vm.adapters)
 

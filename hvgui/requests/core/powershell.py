@@ -23,8 +23,10 @@ import re
 from collections.abc import Iterable, Mapping
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB, one_line
 from hvgui.requests.core.problems import name_or
@@ -213,9 +215,9 @@ def _node_name(cluster: Cluster, node: NodeId) -> str:
 # VMs
 
 
-def has_id(vm: VirtualMachine) -> bool:
+def has_id(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether commands can find a VM by its ID."""
-    return bool(_GUID.fullmatch(vm.guid)) and not vm.is_id_assumed
+    return bool(_GUID.fullmatch(vm.guid)) and source_of(cluster, RecordFact.VM_ID, vm).is_known
 
 
 def get_vm(cluster: Cluster, vm: VmId) -> str:
@@ -224,7 +226,7 @@ def get_vm(cluster: Cluster, vm: VmId) -> str:
     if machine is None:
         return get("Get-VM", f"VM no. {vm}")
     host = on_host(cluster, machine.owner)
-    if has_id(machine):
+    if has_id(cluster, machine):
         return f"Get-VM -Id {quoted(machine.guid)} {host}"
     return f"Get-VM {host} | {where_name_is(machine.name)}"
 
@@ -270,7 +272,7 @@ def vm_by_wmi(cluster: Cluster, vm: VmId, kind: str, key: str) -> str:
     machine = cluster.vms.get(vm)
     host = "" if machine is None else f" {on_host(cluster, machine.owner)}"
     query = f"Get-WmiObject -Namespace 'root\\virtualization' -Class {quoted(kind)}{host}"
-    if machine is not None and has_id(machine):
+    if machine is not None and has_id(cluster, machine):
         condition = f'{key}="{machine.guid}"'
         return f"({query} -Filter {quoted(condition)})"
     if key != "Name":

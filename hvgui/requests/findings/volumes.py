@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input
 from hvgui.cluster.records.storage import DiskKind, NodeDrive, Volume
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.use_trend import UseRise, UseTrend
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.facts import explained_source
 from hvgui.cluster.rules.node_drives import drive_at
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.rules.volume_space import WARNING_DAYS, StoragePlace, place_size, rating_of_share, rating_of_space
@@ -82,7 +82,8 @@ def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     used_share = volume.used_bytes / max(1, volume.size_bytes)
     if not rating_of_share(used_share).is_trouble and (days is None or days > WARNING_DAYS):
         return None
-    if not volume.is_size_assumed and not source_of(cluster, Input.VOLUME_SIZE, volume).is_known:
+    size_origin = explained_source(cluster, Input.VOLUME_SIZE, volume)
+    if not size_origin.source.is_known and size_origin != SIZED_FOR_TABLE:
         return None  # Its share in use rests on a size that nobody has read.
     vms = [cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id)]
     growing = [vm.id for vm in vms if vm.state.holds_memory and _grows_in(cluster, vm, StoragePlace(volume.id))]

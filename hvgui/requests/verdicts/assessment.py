@@ -12,12 +12,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, Question
-from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement, most_serious_first
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import FailureVerdict
-from hvgui.cluster.rules.knowledge.facts import vms_by_source
+from hvgui.cluster.rules.knowledge.facts import explained_source, vms_by_source
 from hvgui.cluster.rules.knowledge.gaps import QUESTIONS, doubts, gap_clause, gap_phrase, open_gaps
 from hvgui.cluster.rules.knowledge.volume_facts import has_estimated_use
 from hvgui.cluster.rules.quorum import (
@@ -118,7 +118,7 @@ def _assumed(cluster: Cluster) -> Iterator[str]:
         yield f"the values shown are right, although {', and '.join(clauses)}"
     if has_estimated_use(cluster):
         yield "disks are half full if the imported table doesn't specify their used space"
-    if any(volume.is_size_assumed for volume in cluster.volumes.values()):
+    if SIZED_FOR_TABLE in (explained_source(cluster, Input.VOLUME_SIZE, volume) for volume in cluster.volumes.values()):
         yield "the storage is as large as the disks need"
     if cluster.pool.exists:
         yield "every volume of the pool has data on all of its drives"

@@ -23,8 +23,9 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
 from hvgui.cluster.rules.fault_domains import FaultDomain, has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.file_users import real_path
+from hvgui.cluster.rules.knowledge.facts import gap_of
 from hvgui.cluster.rules.knowledge.fault_doubts import SHARE_INSIDE, UNEXPLAINED_STATE
-from hvgui.cluster.rules.knowledge.gaps import doubt_on_voting_node, doubts
+from hvgui.cluster.rules.knowledge.gaps import doubts
 from hvgui.cluster.rules.pool_health import survives_any_two
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among, tally_of
 from hvgui.cluster.rules.storage_access import may_lose_storage_with
@@ -133,7 +134,7 @@ class FailureVerdicts:
                 offline = tuple(dict.fromkeys((*offline, *down.vms)))
             reasons.append(down)
         reasons += (Reason(ReasonCode.NOT_READ, gap=gap) for gap in gaps)
-        if failure.nodes and loss.answer != "no" and (gap := doubt_on_voting_node(self.cluster)):
+        if failure.nodes and loss.answer != "no" and (gap := gap_of(self.cluster, Topic.VOTING_NODE)):
             reasons.append(Reason(ReasonCode.NOT_READ, gap=gap))
         verdict = FailureVerdict(failure, tuple(sorted(reasons, key=lambda reason: reason.code.order)))
         if verdict.value is VerdictValue.NO:

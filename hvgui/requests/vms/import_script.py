@@ -181,7 +181,7 @@ def export_ids(cluster: Cluster, incoming: IncomingVm) -> str:
     ids = [quoted(incoming.export.guid)]
     # If the lab has made the exported VM, only the real cluster knows its ID.
     namesakes = [vm for vm in cluster.vms.values() if vm.name == incoming.export.name]
-    ids += [f"[string] ({get_vm(cluster, vm.id)}).Id" for vm in namesakes if not has_id(vm)]
+    ids += [f"[string] ({get_vm(cluster, vm.id)}).Id" for vm in namesakes if not has_id(cluster, vm)]
     return f"@({', '.join(ids)})"
 
 

@@ -25,7 +25,8 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState, discs_to_eject, reserves_memory_file
 from hvgui.cluster.releases.profiles import capabilities, runs_version
 from hvgui.cluster.rules.effects import Effect, configuring
-from hvgui.cluster.rules.guests import may_lack_components, system_of
+from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import PRODUCTION_CHECKPOINTS_VERSION, has_version, release_of, version_of
 from hvgui.cluster.rules.vm_wording import vm_state_words

@@ -139,7 +139,7 @@ def test_guest_system_that_wasnt_read_stays_unknown_when_written(system: str | N
     inventory["vms"][0]["GuestSystem"] = system
     read = cluster_of(inventory, tmp_path)
     for cluster in (read, cluster_of(inventory_of(read.record()), tmp_path)):
-        assert guest_system(cluster.vms[VmId(0)].guest).startswith(system or "Unknown")
+        assert guest_system(cluster, cluster.vms[VmId(0)]).startswith(system or "Unknown")
 
 
 def test_cluster_without_vms_has_no_gap_if_its_own_groups_were_read(tmp_path: Path) -> None:

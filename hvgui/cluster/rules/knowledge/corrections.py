@@ -1,18 +1,28 @@
-"""Copies of nodes and VMs with a corrected figure, such as their memory, and with all that depends on it.
+"""Copies of nodes, VMs and storage with a corrected figure, such as their memory, and with all that depends on it.
 
 Requests use them, and so does the lab of a new reading, which takes over the user's corrections.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from statistics import median
+
 from msgspec.structs import replace
 
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vm_settings import GuestMemory, Load, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.copy_speeds import MAX_COPIES, speeds_without_odx
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.knowledge.earlier_gaps import with_coded_doubt
-from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve
+from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve, origin_of, sources_with
+from hvgui.cluster.values.ids import SanId
+
+_BANDWIDTH_PER_COPY_SPEED = 4.0
+"""A copy reads and writes, and gets at least half of the bandwidth beside the guests."""
 
 
 def with_node_memory(node: Node, memory_bytes: int = 0, reserve_bytes: int = 0) -> Node:
@@ -92,3 +102,19 @@ def with_memory_writes(vm: VirtualMachine, bytes_per_second: float) -> VirtualMa
         for region, weight in zip(regions, weights, strict=True)
     )
     return replace(vm, memory=replace(vm.memory, regions=written), load=replace(vm.load, cpu_at_write_rates=None))
+
+
+def with_copy_speeds(record: ClusterRecord, san_id: SanId, speeds: Sequence[float]) -> ClusterRecord:
+    """Return the cluster with more earlier copies. A guessed bandwidth that couldn't carry them is raised."""
+    before = next(san for san in record.sans if san.id == san_id)
+    san = replace(before, copy_speeds=(*before.copy_speeds, *speeds)[-MAX_COPIES:])
+    origin = origin_of(record, Input.STORAGE_SPEED, before)
+    needed = float(round(_BANDWIDTH_PER_COPY_SPEED * median(speeds_without_odx(san))))
+    is_raised = origin is not None and origin.source.is_guess and not san.is_pool and needed > san.bytes_per_second
+    if is_raised:
+        san = replace(san, bytes_per_second=needed)
+    record = replace(record, sans=tuple(san if other.id == san_id else other for other in record.sans))
+    if not is_raised:
+        return record
+    estimated = {(Input.STORAGE_SPEED, int(san_id)): Origin(Source.ESTIMATED, "from earlier copies")}
+    return replace(record, sources=sources_with(record, estimated))

@@ -7,8 +7,11 @@ from typing import Any
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
+from hvgui.cluster.records.guest_report import GuestHeartbeat
+from hvgui.cluster.records.snapshots import HeldSettings
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.cluster.records.storage import DiskKind, San, VirtualDisk, Volume
+from hvgui.cluster.records.storage import DiskKind, NodeDrive, San, VirtualDisk, Volume
+from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.knowledge.earlier_records import may_have_assumed_size
@@ -25,7 +28,6 @@ _IS_READ: dict[RecordFact, Callable[[Any], bool]] = {
     RecordFact.SCSI_CONTROLLERS: lambda vm: vm.are_controllers_read,
     RecordFact.NESTING: lambda vm: vm.allows_nesting is not None,
     RecordFact.MEMORY_STATUS: lambda vm: vm.memory_status is not None,
-    RecordFact.VM_ID: lambda vm: not vm.is_id_assumed,
     RecordFact.NUMA_SIZES: lambda node: bool(node.numa_nodes),
     RecordFact.NUMA_SPANNING: lambda node: node.numa_spanning is not None,
     RecordFact.WORKGROUP: lambda node: node.is_in_workgroup is not None,
@@ -101,9 +103,33 @@ def _checkpoint_list(cluster: Cluster, vm: VirtualMachine) -> Source:
     return Source.NOT_ASKED if vm.protection.has_unread_checkpoints else _given(cluster)
 
 
-def _guest_system(cluster: Cluster, vm: VirtualMachine) -> Source:
+def _guest_system(cluster: Cluster, record: VirtualMachine | HeldSettings) -> Source:
     """A VM from a file can lack it in any lab."""
-    return Source.NOT_ASKED if vm.guest.is_system_assumed else _given(cluster)
+    return Source.NOT_ASKED if record.guest.is_system_assumed else _given(cluster)
+
+
+def _vm_id(cluster: Cluster, vm: VirtualMachine) -> Source:
+    return Source.NOT_ASKED if vm.is_id_assumed else _given(cluster)
+
+
+def _pool_drives(cluster: Cluster, _record: object) -> Source:
+    """The drives that an import makes up have no model or serial number."""
+    pool = cluster.pool
+    if pool.assumed and not any(drive.model or drive.serial for drive in pool.drives):
+        return Source.ASSUMED
+    return _given(cluster)
+
+
+def may_lack_components(vm: VirtualMachine) -> bool:
+    """Return whether a real guest has given no sign of its integration services. It may have them all the same.
+
+    They are separate services, so any one that answers shows that they are installed.
+    """
+    if not vm.is_running or vm.reported.heartbeat not in (GuestHeartbeat.NO_CONTACT, GuestHeartbeat.ERROR):
+        return False
+    has_memory_driver = vm.memory_status not in (None, ReportedMemoryStatus.SILENT)
+    has_answered = has_memory_driver or bool(vm.reported.addresses) or not vm.guest.is_system_assumed
+    return vm.guest.integration_components and not has_answered
 
 
 def _file_sizes(cluster: Cluster, record: VirtualMachine | VirtualDisk) -> Source:
@@ -125,8 +151,8 @@ def _has_choice_of_storage(cluster: Cluster) -> bool:
     return bool(cluster.sources.origins and capabilities(cluster.profile).functional_level)
 
 
-def _file_system(cluster: Cluster, volume: Volume) -> Source:
-    if volume.file_system is None and _has_choice_of_storage(cluster):
+def _file_system(cluster: Cluster, place: Volume | NodeDrive) -> Source:
+    if place.file_system is None and _has_choice_of_storage(cluster):
         return Source.NOT_ASKED
     return _given(cluster)
 
@@ -184,9 +210,11 @@ _RULES: dict[RecordFact, Callable[[Cluster, Any], Source]] = {
     RecordFact.DISK_LIST: _disk_list,
     RecordFact.CHECKPOINT_LIST: _checkpoint_list,
     RecordFact.GUEST_SYSTEM: _guest_system,
+    RecordFact.VM_ID: _vm_id,
     RecordFact.FILE_SIZES: _file_sizes,
     RecordFact.FILE_SYSTEM: _file_system,
     RecordFact.ODX: _odx,
+    RecordFact.POOL_DRIVES: _pool_drives,
     RecordFact.VOLUME_FOLDER: _volume_folder,
     RecordFact.USED_SPACE: _used_space,
     RecordFact.DIRECT_ACCESS: _direct_access,

@@ -8,7 +8,8 @@ A fact is a `Topic` (a part of an inventory), an `Input` (a figure that results 
 - `is_stand_in`: a guess that isn't even an estimate, so that it says nothing about the real cluster.
 - `has_failed`: it should have been read.
 
-`gap_of` gives the gap behind an answer, for its wording. Everything in a made-up lab counts as entered.
+For the wording of an answer, `gap_of` gives the gap behind it, and `explained_source` how a figure was found.
+`vms_by_source` asks for thousands of VMs at once. Everything in a made-up lab counts as entered.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, OptionalSetting, RecordFact, Topic
-from hvgui.cluster.records.sources import Input, Origin, Source
+from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input, Origin, Source
 from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.details import detail_source, disk_size_source
@@ -61,6 +62,17 @@ def source_of(cluster: Cluster, fact: Fact, record: object = None) -> Source:
     if isinstance(fact, OptionalSetting):
         return setting_source(cluster, fact, record)
     return topic_source(cluster, fact, record)
+
+
+def explained_source(cluster: Cluster, what: Input, subject: Subject) -> Origin:
+    """Return `source_of` an input, together with how its value was found, if that is known."""
+    if isinstance(subject, Volume) and subject.is_size_assumed:
+        return SIZED_FOR_TABLE
+    source = source_of(cluster, what, subject)
+    for origin in (origin_of(cluster, what, subject), copied_origin(cluster, what, subject)):
+        if origin is not None and origin.source is source:
+            return origin
+    return Origin(source)
 
 
 def vms_by_source(cluster: Cluster, what: Input, vms: Iterable[VmId]) -> dict[Source, list[VmId]]:

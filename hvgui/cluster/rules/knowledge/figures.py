@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator
 from itertools import chain
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import GapCause, Topic
+from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Lun, San, VirtualDisk, Volume
@@ -44,6 +44,11 @@ _OF_NODES = (Input.NODE_MEMORY, Input.NODE_PROCESSORS)
 def with_mark(text: str, cluster: Cluster, record: object, *inputs: Input) -> str:
     """Return a figure of an object, with the mark if it rests on a stand-in. No record: of the whole cluster."""
     return marked(text, rests_on_stand_in(cluster, record, *inputs))
+
+
+def with_pool_mark(text: str, cluster: Cluster) -> str:
+    """Return a figure that rests on the drives of the pool, with the mark if those are made up."""
+    return marked(text, source_of(cluster, RecordFact.POOL_DRIVES).is_guess)
 
 
 def rests_on_stand_in(cluster: Cluster, record: object, *inputs: Input) -> bool:
@@ -88,14 +93,14 @@ def made_up_bytes(cluster: Cluster, vm: VirtualMachine) -> int:
 
 def are_times_assumed(cluster: Cluster) -> bool:
     """Return whether the length of a drain or a patch night rests on a stand-in."""
-    return cluster.pool.are_drives_assumed or rests_on_stand_in(cluster, None, *MIGRATION_TIMES)
+    return source_of(cluster, RecordFact.POOL_DRIVES).is_guess or rests_on_stand_in(cluster, None, *MIGRATION_TIMES)
 
 
 def stand_in_note(cluster: Cluster) -> str:
     """Return the sentence that heads a simulation of the whole cluster, in place of a mark on each of its figures."""
     names = [fact_name(what) for what in MIGRATION_TIMES if rests_on_stand_in(cluster, None, what)]
-    if cluster.pool.are_drives_assumed:
-        names.append("the pool's drives")
+    if source_of(cluster, RecordFact.POOL_DRIVES).is_guess:
+        names.append(fact_name(RecordFact.POOL_DRIVES))
     if not names:
         return ""
     return f"{NOTE_BEGINNING} for {list_names(names, len(names))}."
@@ -161,8 +166,8 @@ def _disks_on(vm: VirtualMachine, record: object) -> Iterable[VirtualDisk]:
 def candidates_for(cluster: Cluster, what: Input) -> frozenset[VmId]:
     """Return the VMs for which an input may be made up, so that no frame has to ask all VMs."""
     candidates: frozenset[VmId]
-    sources, last_vm_id, candidates = cluster.remembered.get((candidates_for, what), (None, None, frozenset()))
-    if sources is cluster.sources and last_vm_id == cluster.last_vm_id:
+    sources, revision, candidates = cluster.remembered.get((candidates_for, what), (None, None, frozenset()))
+    if sources is cluster.sources and revision == cluster.doubt_changes:
         return candidates
     origins = [shared for shared in cluster.sources.origins if shared.input is what]
     guessed = [shared for shared in origins if _counts(shared.origin.source, what)]
@@ -171,11 +176,11 @@ def candidates_for(cluster: Cluster, what: Input) -> frozenset[VmId]:
         # Later VMs may be their clones.
         last_imported = max(shared.subjects[-1] for shared in origins)
         numbers += range(last_imported + 1, cluster.last_vm_id + 1)
-    elif not origins and what is Input.VM_MEMORY:
-        # The import of a table notes no sources.
-        numbers = [vm.id for vm in cluster.vms.values() if vm.unread_memory]
+    if what is Input.VM_MEMORY:
+        # The import of a table notes no sources, and neither does a poll that finds a new VM.
+        numbers += [vm.id for vm in cluster.vms.values() if vm.unread_memory]
     candidates = frozenset(map(VmId, numbers))
-    cluster.remembered[candidates_for, what] = (cluster.sources, cluster.last_vm_id, candidates)
+    cluster.remembered[candidates_for, what] = (cluster.sources, cluster.doubt_changes, candidates)
     return candidates
 
 

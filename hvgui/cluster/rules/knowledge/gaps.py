@@ -136,30 +136,6 @@ def is_of_absent_nodes(cluster: Cluster, gap: FactGap) -> bool:
     return all(cluster.nodes[node].state is NodeState.DOWN and not cluster.vms_on(node) for node in gap.nodes)
 
 
-def open_gaps_of(cluster: Cluster, topics: Collection[Topic], nodes: Collection[NodeId], vm: VmId) -> Iterator[FactGap]:
-    """Yield the open gaps on some topics, as far as they concern these nodes, this VM or the whole cluster."""
-    for gap in _all_gaps(cluster):
-        if gap.topic not in topics:
-            continue
-        part = gap
-        if gap.nodes:
-            part = replace(gap, nodes=tuple(node for node in nodes if node in gap.nodes), vms=())
-            if not part.nodes:
-                continue
-        elif gap.vms:
-            if vm not in gap.vms:
-                continue
-            part = replace(gap, vms=(vm,))
-        if any(gap is noted for noted in _noted_gaps(cluster)) or open_part(cluster, part):
-            yield part
-
-
-def doubt_on_voting_node(cluster: Cluster) -> FactGap | None:
-    """Return the gap if the lab had to choose which of two nodes can fail without stopping the cluster."""
-    gap = next((gap for gap in cluster.gaps.gaps if gap.topic is Topic.VOTING_NODE), None)
-    return gap and open_part(cluster, gap)
-
-
 def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
     """Return a gap that leaves open how much memory a node has free: of the node itself, or of VMs on it."""
     noted = _noted_gaps(cluster)

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import GapCause, LastKnown, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS
-from hvgui.cluster.values.ids import VolumeId
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
 
 _WHOLE_OBJECTS = {
@@ -60,3 +63,19 @@ def is_pool_state_old(cluster: Cluster) -> bool:
         return True
     is_outdated = any(gap.topic is Topic.POOL and gap.cause is GapCause.UNANSWERED for gap in cluster.gaps.gaps)
     return is_outdated or is_cluster_silent(cluster)
+
+
+def has_reading_missed(
+    cluster: Cluster | ClusterRecord, topics: Collection[Topic], node: NodeId | None, vm: VmId | None
+) -> bool:
+    """Return whether the newest reading has failed to get one of these topics for a VM or its node.
+
+    Real steps are judged by this. Unlike `source_of`, it works on a bare record, and for a VM that the reading lacks.
+    """
+    missed = (gap for gap in cluster.gaps.gaps if gap.topic in topics and gap.cause is not GapCause.NOT_ASKED)
+    return any(vm in gap.vms or node in gap.nodes or not (gap.vms or gap.nodes) for gap in missed)
+
+
+def is_only_polled(cluster: Cluster, vm: VmId) -> bool:
+    """Return whether only light readings have seen a VM, so that all its settings are assumed."""
+    return any(gap.cause in (GapCause.UNANSWERED, GapCause.PENDING) and vm in gap.vms for gap in cluster.gaps.gaps)

@@ -190,6 +190,8 @@ def note_entered(cluster: Cluster, what: Input, subject: Subject) -> None:
 
 def note_new_assumption(cluster: Cluster, what: Input, subject: Subject) -> None:
     """Note that the present value of an input replaces the imported one, and is no better known."""
+    if not cluster.sources.is_recorded:
+        return
     number = subject_of(subject)
     origins = []
     for shared in cluster.sources.origins:

@@ -45,7 +45,7 @@ from hvgui.cluster.records.settings import (
     Unmovable,
 )
 from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.rules.calibration import with_calibration
+from hvgui.cluster.rules.release_change import with_calibration
 from hvgui.cluster.rules.versions import next_release
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural

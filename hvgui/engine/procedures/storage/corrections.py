@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import San
-from hvgui.cluster.rules.copy_speeds import with_copy_speeds
+from hvgui.cluster.rules.knowledge.corrections import with_copy_speeds
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import note_correction, note_entered
 from hvgui.cluster.rules.knowledge.volume_facts import note_entered_use

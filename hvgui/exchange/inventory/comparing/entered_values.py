@@ -15,8 +15,13 @@ from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import NodeDrive, San, Volume
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.copy_speeds import with_copy_speeds
-from hvgui.cluster.rules.knowledge.corrections import memory_writes, with_memory_writes, with_node_memory, with_vm_size
+from hvgui.cluster.rules.knowledge.corrections import (
+    memory_writes,
+    with_copy_speeds,
+    with_memory_writes,
+    with_node_memory,
+    with_vm_size,
+)
 from hvgui.cluster.rules.knowledge.sources import (
     ENTERED,
     Subject,

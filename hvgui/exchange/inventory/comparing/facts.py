@@ -13,6 +13,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.past_readings import ClusterFacts, Fact, ObjectFacts
 from hvgui.cluster.records.snapshots import shown
@@ -20,6 +21,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, LunUse, Volume
 from hvgui.cluster.records.storage_pool import Drive
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import Subject, inputs_of, origin_of
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.quorum import model_of
@@ -196,7 +198,7 @@ def facts_of(cluster: Cluster, gaps: Gaps | None = None, vms: Iterable[VirtualMa
         for key in (subject.key, "*"):
             for fact in gaps.of_objects.get((subject.what, key), ()):
                 subject.facts.pop(fact, None)
-    unread = gaps.unread if not cluster.pool.are_drives_assumed else (*gaps.unread, "drive")
+    unread = gaps.unread if source_of(cluster, RecordFact.POOL_DRIVES).is_known else (*gaps.unread, "drive")
     return ClusterFacts(tuple(subject for subject in objects if subject.what not in unread), unread)
 
 
@@ -260,7 +262,7 @@ def _node_facts(cluster: Cluster, node: Node) -> ObjectFacts:
 
 
 def _storage_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
-    states = {} if cluster.pool.are_drives_assumed else health(cluster)
+    states = {} if source_of(cluster, RecordFact.POOL_DRIVES).is_guess else health(cluster)
     for volume in cluster.volumes.values():
         facts: dict[str, Fact] = {"size": volume.size_bytes, "volume state": volume.state.value}
         if is_use_known(volume):
@@ -281,7 +283,8 @@ def _pool_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
     if not pool.exists:
         return
     size = sum(drive.size_bytes for drive in pool.drives)
-    drives = (str(len(pool.drives)), str(size), "assumed" if pool.are_drives_assumed else "")
+    is_assumed = source_of(cluster, RecordFact.POOL_DRIVES).is_guess
+    drives = (str(len(pool.drives)), str(size), "assumed" if is_assumed else "")
     yield ObjectFacts("pool", "", cluster.sans[pool.san].name, {"drives": drives})
     for key, name, drive in named_drives(cluster):
         facts: dict[str, Fact] = {"drive state": drive.state.value, "warning": drive.warning, "size": drive.size_bytes}

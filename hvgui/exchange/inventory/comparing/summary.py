@@ -134,7 +134,8 @@ def _reading(cluster: Cluster, collected: str, gaps: Gaps, findings: Iterable[Fi
     used = filter(is_use_known, cluster.volumes.values())
     known = (volume for volume in used if not source_of(cluster, RecordFact.USED_SPACE, volume).is_stand_in)
     volumes = tuple(VolumeSize(volume.name, volume.size_bytes, volume.used_bytes) for volume in known)
-    pool = capacity(cluster.pool) if cluster.pool.exists and not cluster.pool.are_drives_assumed else None
+    is_pool_known = cluster.pool.exists and source_of(cluster, RecordFact.POOL_DRIVES).is_known
+    pool = capacity(cluster.pool) if is_pool_known else None
     totals = ReadingTotals(
         nodes=len(nodes),
         vms=len(vms),

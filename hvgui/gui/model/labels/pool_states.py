@@ -8,9 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState, Health, Media, Resiliency, StoragePool
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_health import Loss, RepairProgress, present_outage
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.style.translate import counted, tr
@@ -75,10 +75,11 @@ def node_drives_text(cluster: Cluster, node: NodeId) -> tuple[str, Tone]:
         if not record.has_power:
             return tr("Down"), Rating.BAD
         return tr("Suspended" if node in pool.in_maintenance else "Unavailable"), Rating.WARNING
-    return _working_drives_text(pool, node)
+    return _working_drives_text(cluster, node)
 
 
-def _working_drives_text(pool: StoragePool, node: NodeId) -> tuple[str, Tone]:
+def _working_drives_text(cluster: Cluster, node: NodeId) -> tuple[str, Tone]:
+    pool = cluster.pool
     drives = pool.drives_of(node)
     working = sum(drive.state is DriveState.OK for drive in drives)
     if working == len(drives) and any(behind == node for behind, _ in missing_bytes(pool)):
@@ -86,7 +87,7 @@ def _working_drives_text(pool: StoragePool, node: NodeId) -> tuple[str, Tone]:
     if working == len(drives) and (weak := sum(bool(drive.warning) for drive in drives)):
         return counted(weak, "{count} drive at risk", "{count} drives at risk"), Rating.WARNING
     text = tr("{working} of {count} drives", working=working, count=len(drives))
-    text = marked(text, pool.are_drives_assumed)
+    text = with_pool_mark(text, cluster)
     return text, Ink.MUTED if working == len(drives) else Rating.BAD
 
 

@@ -16,9 +16,9 @@ from hvgui.cluster.records.storage import San, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail
 from hvgui.cluster.rules.calibration import accuracy_line
-from hvgui.cluster.rules.knowledge.facts import copied_origin
+from hvgui.cluster.rules.knowledge.facts import copied_origin, explained_source
 from hvgui.cluster.rules.knowledge.source_table import SourceGroup, source_groups, source_table
-from hvgui.cluster.rules.knowledge.sources import Subject, origin_of
+from hvgui.cluster.rules.knowledge.sources import Subject
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, san_ref, vm_ref
@@ -85,14 +85,11 @@ def marks_of(value: str) -> tuple[SourceMark, ...]:
 
 def mark_of(cluster: Cluster, what: Input, subject: Subject) -> SourceMark | None:
     """Return the mark of an object's input. None: its value is simply given, as in a sample."""
-    origin = origin_of(cluster, what, subject)
-    if origin is None:
-        return None
-    copied = copied_origin(cluster, what, subject) if origin.source is Source.ENTERED else None
-    if copied is not None and copied.source is not Source.ENTERED:
-        if not copied.source.is_guess:
-            return None  # Nobody has entered it, and it was only read of the original.
-        origin = copied
+    origin = explained_source(cluster, what, subject)
+    if origin.source is Source.ENTERED:
+        copied = copied_origin(cluster, what, subject)
+        if not cluster.sources.is_recorded or (copied is not None and copied.source is not Source.ENTERED):
+            return None  # Nobody has entered it. In a clone, it was only read of the original.
     explanation = explanation_of(origin.source, (origin.how,) if origin.how else ())
     return SourceMark(what, origin.source, (_ref_of(cluster, subject),), tr(origin.source.value), explanation)
 

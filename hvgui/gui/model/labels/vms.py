@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Record, Settings
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.network import Link
+from hvgui.cluster.records.snapshots import HeldSettings
 from hvgui.cluster.records.storage import DetachedDisk, StoragePath
 from hvgui.cluster.records.tasks import Phase, Task
-from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.pool_health import drive_name
@@ -248,12 +248,12 @@ def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
     return tr("{others} (run Sysprep before both run in the same network)", others=named)
 
 
-def guest_system(guest: Guest) -> str:
-    """Return a guest's operating system, or that it is unknown."""
-    if not guest.is_system_assumed:
-        return guest.system
+def guest_system(cluster: Cluster, record: VirtualMachine | HeldSettings) -> str:
+    """Return the operating system of a VM or in a checkpoint, or that it is unknown."""
+    if source_of(cluster, RecordFact.GUEST_SYSTEM, record).is_known:
+        return record.guest.system
     if is_simulated():
-        return tr("Unknown (simulated as {system})", system=guest.system)
+        return tr("Unknown (simulated as {system})", system=record.guest.system)
     return tr("Unknown")
 
 

@@ -6,7 +6,7 @@ from functools import partial
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact, Topic
-from hvgui.cluster.records.sources import Source
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Lun, LunUse, San, Slot, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState, Health
 from hvgui.cluster.results.rating import Rating
@@ -39,7 +39,7 @@ _VOLUME_STATES = {
 def volume_look(cluster: Cluster, volume: Volume) -> Look:
     """Return the access to a volume, or in a pool its health. The remark is about its space."""
     # The use of a volume changes every second, and the rest rarely does.
-    parts = (volume.going, volume.size_bytes, volume.is_size_assumed)
+    parts = (volume.going, volume.size_bytes, source_of(cluster, Input.VOLUME_SIZE, volume))
     look = cached(cluster, (volume_look, volume.id), partial(_find_volume_look, cluster, volume), *parts)
     space = fullness(volume)
     if look.remark or not space.is_trouble:

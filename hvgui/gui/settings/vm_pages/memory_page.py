@@ -12,7 +12,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.gaps import open_gaps_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.commands import DYNAMIC_MEMORY_COMMANDS
 from hvgui.gui.model.labels.sources import SourceMark
@@ -50,7 +49,7 @@ class MemoryPage(VmPage):
         """Return whether the page is about one VM of a lab, whose real memory was neither read nor entered."""
         if len(self.records) != 1 or self.subject.context.is_following:
             return False
-        return any(open_gaps_of(self.cluster, (Topic.VM_MEMORY,), (), self.first.id))
+        return not source_of(self.cluster, Topic.VM_MEMORY, self.first).is_known
 
     def _add_correction_card(self) -> None:
         text = tr("The memory of this VM wasn't read. A change below is only a trial, and doesn't say what it has.")

@@ -228,12 +228,12 @@ class PaletteModel(QAbstractListModel):
             return []
         vms = list(view.cluster.vms.values())
         if not search.terms:
-            vms = [vm for vm in vms if fact_found_by(vm, search.anywhere)]
+            vms = [vm for vm in vms if fact_found_by(view.cluster, vm, search.anywhere)]
         # 10.0.0.1 comes before 10.0.0.12.
         vms.sort(key=lambda vm: search.anywhere not in (vm.reported.addresses or ()))
         rows: list[Ranked] = []
         for vm in islice((vm for vm in vms if search.fits_vm(view, vm.id)), MAX_FOUND):
-            fields = {fact_found_by(vm, search.anywhere), *(field for field, _ in search.terms)}
+            fields = {fact_found_by(view.cluster, vm, search.anywhere), *(field for field, _ in search.terms)}
             facts = (f"{tr(fact.title)}: {fact.of(view, vm).text}" for key, fact in VM_FACTS.items() if key in fields)
             ref = vm_ref(vm.id)
             title = tr("Go to {name}", name=view.vm_label(vm))

@@ -23,39 +23,16 @@ KEEP_THE_RECORD = (
     *("lab/importing/", "real_cluster/following/"),
 )
 """The folders that ask for others, or that make the record, merge it and renumber it."""
-_HOW = "It needs to know how the value was found, which only the origin says."
-_NO_CLUSTER = "It gets a record without its cluster."
-_OF_TABLES = "It tells the storage that was sized for a table from one that wasn't read."
 EXCEPTIONS = {
-    "gaps": {
-        "real_cluster/steps/evidence.py": "It judges the record of a reading, for a VM that the reading may lack.",
-        "real_cluster/steps/allowed.py": "It has to agree with the evidence.",
-        "real_cluster/steps/outdating.py": "It only notices that the record has changed.",
-    },
+    "gaps": {"real_cluster/steps/outdating.py": "It only notices that the record has changed."},
     "settings": {},
-    "origins": {
-        "cluster/rules/calibration.py": "It tells a lab that was never imported from one whose speed was entered.",
-        "cluster/rules/copy_speeds.py": "It works on the record of a cluster that is still being built.",
-        "engine/state/volume_space.py": "It hands the origin on to a larger assumed size.",
-        "gui/features/vms/memory/verdict.py": "It tells a lab that was never imported from a load that was entered.",
-        "gui/model/labels/sources.py": _HOW,
-        "lab/capacity/right_sizing.py": _HOW,
-        "requests/verdicts/vm_room.py": "It tells a lab that was never imported from a load that was entered.",
-    },
+    "origins": {},
     "flags": {
         "cluster/cluster.py": "It only notices that a flag has changed.",
-        "cluster/rules/guests.py": _NO_CLUSTER,
-        "gui/cards/lab_picture.py": "Each frame asks it of every tile.",
-        "gui/model/fact_search.py": "Each key asks it of every VM.",
-        "gui/model/labels/vms.py": _NO_CLUSTER,
-        "gui/model/looks/storage.py": "It only notices that a flag has changed.",
-        "requests/checks/move_warnings.py": _NO_CLUSTER,
-        "requests/core/powershell.py": _NO_CLUSTER,
-        "requests/findings/volumes.py": _OF_TABLES,
-        "requests/verdicts/assessment.py": _OF_TABLES,
         "requests/vms/import_and_clone.py": "It hands the flags on to a clone.",
     },
 }
+"""None of these decides on what is known."""
 
 
 @pytest.mark.thorough

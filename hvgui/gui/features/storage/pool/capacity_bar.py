@@ -10,14 +10,16 @@ from PySide6.QtGui import QColor, QPainter, QRegion, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair, usable_bytes, usual_resiliency
 from hvgui.cluster.rules.pool_health import (
     present_outage,
 )
 from hvgui.cluster.rules.thin_volumes import allocated_share, is_above_alert, is_full
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.graphs.colors import ColorRole, stack_color, tint_color
@@ -50,10 +52,12 @@ def capacity_parts(cluster: Cluster) -> tuple[CapacityPart, ...]:
     has_parity = any(kind.write_speed < 1.0 for kind in kinds)
     copies = "Copies and parity" if has_parity else "Copies"
     usual = next(iter(kinds)) if len(kinds) == 1 else usual_resiliency(len(pool.nodes))
-    more = marked(format_bytes(usable_bytes(pool, usual)), pool.are_drives_assumed)
+    more = with_pool_mark(format_bytes(usable_bytes(pool, usual)), cluster)
 
     def part(kind: str, size_bytes: int, title: str, short: str) -> CapacityPart:
-        size = marked(format_bytes(size_bytes), pool.are_drives_assumed and kind != "data")
+        size = format_bytes(size_bytes)
+        if kind != "data":
+            size = with_pool_mark(size, cluster)
         return CapacityPart(kind, size_bytes, (f"{tr(title)} {size}", f"{tr(short)} {size}", tr(short)))
 
     free = (
@@ -73,7 +77,7 @@ def capacity_parts(cluster: Cluster) -> tuple[CapacityPart, ...]:
 
 def room_text(cluster: Cluster) -> tuple[str, Rating | None]:
     """Say whether there is room to rebuild a drive, with the tone."""
-    if cluster.pool.are_drives_assumed:
+    if source_of(cluster, RecordFact.POOL_DRIVES).is_guess:
         return tr("The drives weren't read, so it isn't known whether a failed one can be rebuilt."), None
     return _room_of_drives(cluster)
 

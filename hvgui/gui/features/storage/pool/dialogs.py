@@ -6,6 +6,7 @@ from functools import cache
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import USUAL_MIRROR_SHARE, Resiliency, lun_name_of
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_capacity import (
     efficiency,
     footprint_bytes,
@@ -15,7 +16,6 @@ from hvgui.cluster.rules.pool_capacity import (
 )
 from hvgui.cluster.rules.pool_health import losses_of, would_survive
 from hvgui.cluster.rules.thin_volumes import why_not_thin
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
@@ -74,7 +74,7 @@ def new_volume(context: CommandContext) -> RequestForm:
         return tr(
             template,
             footprint=format_bytes(footprint_bytes(pool, chosen, int(size.value), share.value / 100)),
-            usable=marked(format_bytes(usable_bytes(pool, chosen, share.value / 100)), pool.are_drives_assumed),
+            usable=with_pool_mark(format_bytes(usable_bytes(pool, chosen, share.value / 100)), context.cluster),
         )
 
     rows = (
@@ -108,7 +108,7 @@ def new_volume(context: CommandContext) -> RequestForm:
 def _usable_bar(cluster: Cluster, resiliency: Resiliency, mirror_share: float, *, is_chosen: bool) -> ChartBar:
     size_bytes = usable_bytes(cluster.pool, resiliency, mirror_share)
     share = percent(efficiency(cluster.pool, resiliency, mirror_share))
-    usable = marked(format_bytes(size_bytes), cluster.pool.are_drives_assumed)
+    usable = with_pool_mark(format_bytes(size_bytes), cluster)
     caption = tr("{usable}, {efficiency} efficiency", usable=usable, efficiency=share)
     return form_bar(tr(resiliency.title), size_bytes, caption, is_chosen=is_chosen)
 

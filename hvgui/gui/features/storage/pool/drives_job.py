@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import partial
 
+from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS, Drive
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_capacity import usable_bytes, usual_resiliency, with_new_drives
 from hvgui.cluster.rules.pool_health import RepairProgress, copy_progress, repair_progress, why_unhealthy
 from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
@@ -130,7 +132,7 @@ class DrivesJob(RequestJob):
         note = ""
         if not self.phase.is_over:
             note = tr("The time is an estimate, at the speed with which the copying begins.")
-        is_assumed = self.cluster.pool.are_drives_assumed
+        is_assumed = source_of(self.cluster, RecordFact.POOL_DRIVES).is_guess
         span = partial(work_span, self)
         return [
             GraphView("work", tr("Left to copy"), Quantity.BYTES, self._curves, (), span, note, is_assumed=is_assumed)
@@ -165,7 +167,7 @@ class DrivesJob(RequestJob):
             gain=format_bytes(after_bytes - before_bytes),
             resiliency=usual_resiliency(len(self.cluster.pool.nodes)).value,
         )
-        return marked(text, self.cluster.pool.are_drives_assumed)
+        return with_pool_mark(text, self.cluster)
 
     def _copying_text(self) -> str:
         seconds = forecast_seconds(self.forecast) or 0.0

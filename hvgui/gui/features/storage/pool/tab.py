@@ -7,13 +7,13 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
 from hvgui.cluster.rules.pool_health import (
     losses_of,
     pool_quorum,
     present_outage,
 )
-from hvgui.cluster.values.marks import marked
 from hvgui.gui.features.storage.pool.capacity_bar import PoolCapacityBar, capacity_parts, room_text
 from hvgui.gui.features.storage.pool.outlook_table import OutlookTable, outlook_rows
 from hvgui.gui.model.cluster_view import ClusterView
@@ -71,7 +71,7 @@ class PoolTab(QScrollArea):
         set_tone(self.room, tone or Ink.MUTED)
         votes = pool_quorum(cluster)
         tally = tr("Pool quorum: {present} of {all} votes", present=votes.present, all=votes.votes)
-        self._votes.setText(marked(tally, pool.are_drives_assumed))
+        self._votes.setText(with_pool_mark(tally, cluster))
         set_tone(self._votes, None if votes.has_quorum else Rating.BAD)
         self._refresh_outlook()
 

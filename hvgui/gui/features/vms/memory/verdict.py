@@ -21,7 +21,6 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, gap_clause
-from hvgui.cluster.rules.knowledge.sources import origin_of
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.gui.features.vms.memory.outlook import MemoryPath
@@ -300,7 +299,7 @@ def doubt_on(cluster: Cluster, vm: VirtualMachine, *, is_demand_given: bool) -> 
         return Remark(Rating.WARNING, reason)
     if is_demand_given or not vm.assigned_bytes:
         return None
-    source = _source_of(cluster, Input.MEMORY_DEMAND, vm)
+    source = source_of(cluster, Input.MEMORY_DEMAND, vm)
     if source is Source.ESTIMATED:
         return Remark(Rating.UNKNOWN, tr("The demand of {vm} is an estimate.", vm=vm.name))
     if source is Source.ASSUMED:
@@ -309,20 +308,13 @@ def doubt_on(cluster: Cluster, vm: VirtualMachine, *, is_demand_given: bool) -> 
 
 
 def _why_sizes_are_assumed(cluster: Cluster, vm: VirtualMachine) -> str:
-    if _source_of(cluster, Input.VM_MEMORY, vm) is Source.ASSUMED:
+    if source_of(cluster, Input.VM_MEMORY, vm) is Source.ASSUMED:
         return tr("The memory of {vm} wasn't read, so these sizes are assumed.", vm=vm.name)
     if source_of(cluster, Topic.VM_STATES, vm).is_stand_in:
         return tr("{vm} is assumed to be off. Its state wasn't read, so it may be running.", vm=vm.name)
     if vm.assigned_bytes and (gap := doubt_on_free_memory(cluster, vm.owner)):
         return tr("The node's free memory is assumed, because {reason}.", reason=gap_clause(cluster, gap))
     return ""
-
-
-def _source_of(cluster: Cluster, fact: Input, vm: VirtualMachine) -> Source | None:
-    origin = origin_of(cluster, fact, vm)
-    if origin is None:
-        return None
-    return origin.source
 
 
 def _is_same(first_bytes: float, second_bytes: float) -> bool:
