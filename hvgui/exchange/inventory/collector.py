@@ -18,9 +18,11 @@ from typing import IO, NamedTuple
 
 import msgspec
 
+from hvgui.cluster.records.gaps import AccessBarrier
+from hvgui.cluster.rules.knowledge.barriers import CURES
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.dll_folder import without_own_dlls
-from hvgui.exchange.inventory.access import DENIED_REMEDY, account_sentence
+from hvgui.exchange.inventory.access import account_sentence
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.shipped import shipped_file
 
@@ -104,7 +106,7 @@ _OBSTACLES = (
         5,
         r"ClusterAccessDenied|PermissionDenied|0x80070005|0x8007052E",
         "Can't read {cluster} because access was denied.",
-        DENIED_REMEDY,
+        CURES[AccessBarrier.DENIED],
     ),
     _ObstacleInfo(
         ReadingObstacle.NOT_FOUND,

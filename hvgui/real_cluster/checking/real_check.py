@@ -12,7 +12,8 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from hvgui.exchange.inventory.access import RPC_REMEDY
+from hvgui.cluster.records.gaps import AccessBarrier
+from hvgui.cluster.rules.knowledge.barriers import CURES
 from hvgui.exchange.inventory.collector import (
     CollectorOptions,
     CollectorStep,
@@ -122,5 +123,6 @@ def _inventory_checks(
 def _collector_failure(cluster: str, error: InventoryError, *, has_answered: bool) -> ConnectionCheck:
     check = script_failure(cluster, CONFIGURATION, error, "hardware, settings and forecasts")
     if has_answered and isinstance(error, ScriptError) and error.obstacle is ReadingObstacle.NOT_FOUND:
-        return replace(check, result="The cluster answers on port 5985, but not over RPC.", remedy=RPC_REMEDY)
+        result = "The cluster answers on port 5985, but not over RPC."
+        return replace(check, result=result, remedy=CURES[AccessBarrier.NO_RPC])
     return check

@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.exchange.inventory.access import RPC_REMEDY, account_sentence, barrier_sentences
+from hvgui.cluster.rules.knowledge.barriers import CURES
+from hvgui.exchange.inventory.access import account_sentence, barrier_sentences
 from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.source import AccessRefusal, ConnectionTrouble, TroubleKind
@@ -49,7 +50,8 @@ def trouble_of(error: InventoryError, otherwise: TroubleKind) -> ConnectionTroub
     if isinstance(error, ScriptError) and obstacle is ReadingObstacle.NOT_FOUND:
         # The collector only runs after the name has answered over WinRM.
         cause = "Can't read the cluster's configuration because it answers on port 5985, but not over RPC."
-        return ConnectionTrouble(TroubleKind.NO_REMOTING, f"{cause} {RPC_REMEDY} {error.windows_words}".rstrip())
+        cure = CURES[AccessBarrier.NO_RPC]
+        return ConnectionTrouble(TroubleKind.NO_REMOTING, f"{cause} {cure} {error.windows_words}".rstrip())
     return ConnectionTrouble(otherwise if obstacle is None else _KINDS[obstacle], str(error))
 
 

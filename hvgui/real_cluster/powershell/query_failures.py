@@ -5,7 +5,8 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator
 
-from hvgui.exchange.inventory.access import DENIED_REMEDY, REMOTING_REMEDY, UNTRUSTED_REMEDY
+from hvgui.cluster.records.gaps import AccessBarrier
+from hvgui.cluster.rules.knowledge.barriers import CURES
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.recording.live_readings import UnansweredQuery
 from hvgui.real_cluster.powershell.lines import Part, QueryFailure
@@ -51,10 +52,10 @@ _BY_CATEGORY = {
     "OperationTimeout": FailureCause.TIMEOUT,
 }
 REMEDIES = {
-    FailureCause.DENIED: DENIED_REMEDY,
+    FailureCause.DENIED: CURES[AccessBarrier.DENIED],
     FailureCause.UNKNOWN_NAME: "Check the name, and try it with and without its domain.",
-    FailureCause.NOT_TRUSTED: UNTRUSTED_REMEDY,
-    FailureCause.NO_CONNECTION: REMOTING_REMEDY,
+    FailureCause.NOT_TRUSTED: CURES[AccessBarrier.UNTRUSTED],
+    FailureCause.NO_CONNECTION: f"Check that the computer is running. {CURES[AccessBarrier.NO_REMOTING]}",
     FailureCause.TIMEOUT: "Check the node's load, and that its WMI service responds.",
     FailureCause.TOO_LARGE: "Raise MaxEnvelopeSizekb of Windows Remote Management on this computer and on the nodes.",
 }

@@ -18,6 +18,7 @@ from hvgui.cluster.records.gaps import AccessBarrier, Topic
 from hvgui.cluster.records.sources import Source
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy, open_gaps
+from hvgui.exchange.inventory.access import barrier_sentences
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.collector import script_error
 from hvgui.exchange.inventory.reading import read_inventory
@@ -82,8 +83,13 @@ def test_health_advises_the_cure_of_the_barrier_and_no_other(barrier: AccessBarr
     cluster = Cluster(read_inventory(folder / f"{barrier.value}.json").record)
     remedies = [gap_remedy(cluster, gap) for gap in open_gaps(cluster) if gap.barrier is not None]
     assert remedies
-    cure = "RPC" if barrier is AccessBarrier.NO_RPC else CURES[barrier]
-    assert all(cure in remedy for remedy in remedies)
+    assert all(CURES[barrier] in remedy for remedy in remedies)
+
+
+@pytest.mark.parametrize("barrier", AccessBarrier)
+def test_collector_names_the_same_cure_as_hvgui(barrier: AccessBarrier) -> None:
+    assert CURES[barrier] in barrier_sentences(barrier, ())[1]
+    assert CURES[barrier] in COLLECTOR.read_text(encoding="utf-8")
 
 
 @EACH_BARRIER

@@ -16,7 +16,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import (
-    AccessBarrier,
     BadState,
     FactGap,
     FactGaps,
@@ -31,6 +30,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Volume
 from hvgui.cluster.records.vms import ReadFault, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, HEALTH_CHECKS
+from hvgui.cluster.rules.knowledge.barriers import CURES
 from hvgui.cluster.rules.knowledge.earlier_gaps import earlier_gaps, has_noted_question, with_coded_doubt
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS, SHARE_INSIDE, node_fault_doubts, vm_fault_doubts
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, About
@@ -74,12 +74,6 @@ _FAULTS_OF_SINGLE_VMS = (Topic.VM_FAULT, Topic.UNSHARED_DISKS, Topic.MISSING_PAR
 _FREE_MEMORY_TOPICS = (Topic.NODE, Topic.NODE_MEMORY, Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY)
 _WHOLE_KIND_PHRASES = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
 _READ_AGAIN = "Read the cluster again as an administrator of all nodes"
-_READ_PAST_BARRIER = {
-    AccessBarrier.DENIED: f"{_READ_AGAIN}, with runas /netonly for a second account",
-    AccessBarrier.NO_RPC: "Allow RPC through the nodes' firewalls, and read the cluster again",
-    AccessBarrier.NO_REMOTING: "Run Enable-PSRemoting on the nodes, allow port 5985, and read the cluster again",
-    AccessBarrier.UNTRUSTED: "Add the names of the cluster and its nodes to TrustedHosts, and read it again",
-}
 _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
     Topic.MISSING_PARENTS: "Restore the parent disk, and read the cluster again.",
@@ -407,7 +401,7 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
         return f"{gap.notes[0].removesuffix('.')}. {_READ_AGAIN}."
     read = "Read the cluster with the current collector" if gap.cause is GapCause.NOT_ASKED else _READ_AGAIN
     if gap.barrier is not None:
-        read = _READ_PAST_BARRIER[gap.barrier]
+        read = f"{CURES[gap.barrier]} Then read the cluster again"
     if gap.cause is GapCause.UNCLEAR:
         read = "Read the cluster again"
     if gap.cause is GapCause.UNCLEAR and gap.topic is Topic.PROCESSOR_MODELS:

@@ -1,0 +1,22 @@
+"""The cure for each way into a cluster that is closed. The collector runs without hvgui, so it has its own words."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.gaps import AccessBarrier
+
+CURES = {
+    AccessBarrier.DENIED: (
+        "Use an account that is a local administrator on all nodes. To sign in with a second account, start hvgui with "
+        "runas /netonly, which hasn't been tried on Windows yet. On a node, start it with Run as administrator."
+    ),
+    AccessBarrier.NO_RPC: (
+        "Allow TCP port 135 and the dynamic RPC ports through the firewall of each node, or run hvgui on a node."
+    ),
+    AccessBarrier.NO_REMOTING: (
+        "Allow port 5985 through the firewall of each node, and run Enable-PSRemoting there. Or run hvgui on a node."
+    ),
+    AccessBarrier.UNTRUSTED: (
+        "Enter a name instead of an IP address. Outside the cluster's domain, add the names of the cluster and its "
+        "nodes to TrustedHosts on this computer."
+    ),
+}
