@@ -44,7 +44,7 @@ def test_links_disks_and_load_of_a_silent_node_are_unknown(qtbot, follow):
     assert picture.summary().startswith("12 links, 0 of them down, 3 unknown")
     assert "unknown" in picture.text_of(link_ref(2, 0))
     assert picture.text_of(node_ref(2)) == "NODE3: No answer"
-    assert "NODE3|Not read|" in _drawn(followed, _VOLUME, "Properties")
+    assert "NODE3|Not read|NODE4|Direct" in _drawn(followed, _VOLUME, "Properties")
     assert "|Unknown|" in _drawn(followed, vm_ref(min(followed.cluster.vms_on(2))), "Disks")
     run_command(followed.app, "cluster.balance")
     balance = visible_widget(followed.app, BalanceDialog)

@@ -15,7 +15,7 @@ from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.knowledge.earlier_records import may_have_assumed_size
-from hvgui.cluster.rules.knowledge.gap_index import topic_source
+from hvgui.cluster.rules.knowledge.gap_index import open_gap_of, possible_gaps, topic_source
 from hvgui.cluster.rules.knowledge.last_known import is_cluster_silent
 from hvgui.cluster.rules.knowledge.sources import imported_origin_and_value, origin_of
 from hvgui.cluster.rules.vm_hardware import is_imported
@@ -203,7 +203,20 @@ def _direct_access(cluster: Cluster, volume: Volume) -> Source:
         return state
     if volume.share:
         return Source.NOT_ASKED
+    if _is_access_settled_by_pool(cluster, volume):
+        return state
     return topic_source(cluster, Topic.VOLUME_ACCESS, volume)
+
+
+def _is_access_settled_by_pool(cluster: Cluster, volume: Volume) -> bool:
+    """The nodes of a pool have no paths to lose. So if nobody asked them, the state of the volume tells enough."""
+    if cluster.pool.volume(volume.lun) is None:
+        return False
+    # A node of a followed cluster that has only fallen silent is shown as unknown by itself.
+    if any(gap.cause is not GapCause.UNANSWERED for gap in possible_gaps(cluster, Topic.NODE)):
+        return False
+    gap = open_gap_of(cluster, Topic.VOLUME_ACCESS, volume)
+    return gap is not None and gap.cause is GapCause.NOT_ASKED and not gap.nodes
 
 
 _RULES: dict[RecordFact, Callable[[Cluster, Any], Source]] = {

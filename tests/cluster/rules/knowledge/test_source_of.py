@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -25,6 +26,7 @@ from hvgui.real_cluster.following.stable_ids import StableIds
 from read_in_full import VOLUME, Json, disk_entry, full_inventory, imported, vm_in
 
 LABS = Path(__file__).parents[3] / "data" / "labs"
+INVENTORIES = LABS.with_name("inventories")
 OF_NODES = (RecordFact.NUMA_SIZES, RecordFact.NUMA_SPANNING, RecordFact.WORKGROUP)
 OF_VOLUMES = (RecordFact.FILE_SYSTEM, RecordFact.VOLUME_FOLDER, RecordFact.USED_SPACE, RecordFact.DIRECT_ACCESS)
 
@@ -93,6 +95,18 @@ def test_clone_lacks_what_its_original_lacks(tmp_path: Path, generalised: bool) 
         lab.run_until_idle()
     for fact in (Topic.DVD_DRIVES, Input.DISK_SIZES, Input.VM_PROCESSORS):
         assert [source.is_known for source in sources(lab, fact, "IDLE2", "WEB2")] == [False, True]
+
+
+def test_state_of_a_pools_volume_settles_the_access_that_nobody_asked_for(tmp_path: Path) -> None:
+    def of_volumes(inventory: Json) -> set[Source]:
+        cluster = imported(inventory, tmp_path).world.cluster
+        return {source_of(cluster, RecordFact.DIRECT_ACCESS, volume) for volume in cluster.volumes.values()}
+
+    with_pool, with_san = (json.loads((INVENTORIES / name).read_bytes()) for name in ("november.json", "sound.json"))
+    assert of_volumes(with_pool) == {Source.READ}
+    assert of_volumes(with_san) == {Source.NOT_ASKED}
+    with_pool.setdefault("problems", [])
+    assert of_volumes(with_failure(with_pool, "Get-ClusterSharedVolumeState")) == {Source.FAILED}
 
 
 def test_vms_by_source_agrees_with_source_of(tmp_path: Path) -> None:
