@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QObject, Signal
+from PySide6.QtCore import QObject, Qt, Signal
 from PySide6.QtWidgets import QStackedWidget, QTabBar, QTabWidget, QWidget
 
 from hvgui.gui.cards.panels import PageGround
@@ -101,6 +101,7 @@ class DetailsPane(QWidget):
         self.overview.hide()
         self.tabs.setCornerWidget(self.overview.color_chooser)
         self.overview.color_chooser.hide()
+        QWidget.setTabOrder(self.tabs.tabBar(), self.overview.color_chooser.button)
         self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
         self.health.hide()
         self._forward_selection(self.health)
@@ -312,6 +313,8 @@ class DetailsPane(QWidget):
             model.set_shown(False)
         for tab, title in self._tabs_of(PAGES[self._ref.kind]):
             self.tabs.addTab(tab, title)
+        # A single tab has no titles. Tab would stop at them all the same, and never get past.
+        self.tabs.setFocusPolicy(Qt.FocusPolicy.TabFocus if self.tabs.count() > 1 else Qt.FocusPolicy.NoFocus)
         wanted_tab = remembered_text(f"details/tab/{self._ref.kind.name}")
         if PAGES[self._ref.kind].events:
             wanted_tab = self.happened.objectName()

@@ -250,6 +250,7 @@ class Chart(QWidget):
             self._plot = self._new_plot()
             self._plot.watch_pointer(self)
             self._plot_row.replaceWidget(self._placeholder, self._plot.widget)
+            self._placeholder.hide()
             self._placeholder.deleteLater()
             self._plot.widget.setMinimumHeight(self._min_height)
             self._plot.widget.show()

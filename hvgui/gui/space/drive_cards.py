@@ -150,8 +150,10 @@ def with_marked_drives(cards: Sequence[NodeDrives], keys: Collection[DriveKey]) 
 class DriveCards(PaintedChart):
     """A card for each node. They wrap into rows, and the widget is as high as they need. Its items are `Ref`s."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, tall_drive_height: int = _DRIVE_HEIGHTS[0]) -> None:
+        """`tall_drive_height`: that of the drives while all cards are in one row."""
         super().__init__("drive cards", tr("Nodes and their drives"))
+        self._drive_heights = (tall_drive_height, *_DRIVE_HEIGHTS[1:])
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.cards: tuple[NodeDrives, ...] = ()
         self.places: dict[Ref, QRectF] = {}
@@ -209,7 +211,7 @@ class DriveCards(PaintedChart):
         rows = math.ceil(count / max(1, (self.width() + _GAP) // (least + _GAP)))
         columns = math.ceil(count / rows)
         width = max(4.0 * _PAD, (self.width() - _GAP * (columns - 1)) / columns)
-        drive_height = _DRIVE_HEIGHTS[min(rows, len(_DRIVE_HEIGHTS)) - 1]
+        drive_height = self._drive_heights[min(rows, len(_DRIVE_HEIGHTS)) - 1]
         inside = [dict(self._slots_in(card, width - 2 * _PAD, drive_height)) for card in self.cards]
         height = self._title_height + max(area.bottom() for slots in inside for area in slots.values()) + _PAD
         for number, (card, slots) in enumerate(zip(self.cards, inside, strict=True)):

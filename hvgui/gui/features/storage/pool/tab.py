@@ -23,6 +23,8 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, Label, WrappedLabel, hbox, spring, vbox
 
+_DRIVE_HEIGHT = 140
+
 
 class PoolTab(QScrollArea):
     """The Overview tab of a pool. Its owner calls `refresh` while it's visible."""
@@ -36,7 +38,7 @@ class PoolTab(QScrollArea):
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._view = cluster_view
         self._outlook_inputs: object = None
-        self.cards = DriveCards()
+        self.cards = DriveCards(tall_drive_height=_DRIVE_HEIGHT)
         self.bar = PoolCapacityBar()
         self.outlook = OutlookTable()
         self._legend = ElidedLabel()
@@ -55,7 +57,7 @@ class PoolTab(QScrollArea):
         margins = (12, 8, 12, 8)
         room.setLayout(vbox(title, self.bar, self.room, margins=margins, spacing=6))
         failures.setLayout(vbox(heading, self.outlook, margins=margins, spacing=6))
-        content.setLayout(vbox(self.cards, room, failures, spring(), margins=(16, 10, 16, 10), spacing=10))
+        content.setLayout(vbox(self.cards, room, failures, spring(), margins=(16, 0, 16, 10), spacing=10))
         self.setWidget(content)
         self.setFocusProxy(self.cards)
 

@@ -26,7 +26,7 @@ from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, Series, gap_moments, with_breaks
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox
+from hvgui.gui.widgets.controls import vbox
 
 _MIN_SECONDS, _MAX_SECONDS = 10.0, 110.0
 """A large cluster keeps each second for two minutes."""
@@ -52,7 +52,7 @@ _OF_LUN = (
 
 
 class VolumeGraphs(QWidget):
-    """The used space, and up to three graphs of the load."""
+    """The used space, and up to three graphs of the load, one below the other."""
 
     clicked = Signal()
 
@@ -64,7 +64,7 @@ class VolumeGraphs(QWidget):
         for card in self.cards:
             card.setToolTip(tr("Opens the Graphs tab."))
             card.clicked.connect(self.clicked)
-        self.setLayout(hbox(*((card, 1) for card in self.cards), margins=0, spacing=10))
+        self.setLayout(vbox(*((card, 1) for card in self.cards), margins=0, spacing=10))
 
     def show_storage(self, volume: Volume | None, lun: LunId, traffic: StorageTraffic) -> None:
         """Draw the last minutes of a volume, or else of a LUN."""

@@ -34,7 +34,7 @@ from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 _GAP = 10
 _DOT_MS = 50
-_MIN_GRAPH_HEIGHT = 64
+_MIN_GRAPHS_SIZE = (170, 220)
 
 
 class VolumeTab(QScrollArea):
@@ -68,7 +68,7 @@ class VolumeTab(QScrollArea):
 
     def _lay_out(self) -> None:
         page = PageGround(self.viewport())
-        self.space_bar = SpaceBar(page, bar_lines=3.3)
+        self.space_bar = SpaceBar(page, bar_lines=2.6)
         self.used = Label(role="strong", name="used space")
         self._space_panel = _panel(page, tr("Space in use"), self.used, self.space_bar)
 
@@ -83,10 +83,9 @@ class VolumeTab(QScrollArea):
         busy_panel = _panel(page, tr("Busiest VMs"), self._unmeasured, (self.busy_list, 1))
 
         self.graphs = VolumeGraphs(self._view.bridge, page)
-        self.graphs.setMinimumHeight(_MIN_GRAPH_HEIGHT)
-        middle = hbox((reach_panel, 1), (busy_panel, 1), spacing=_GAP)
-        rows = (self._space_panel, (middle, 7), (self.graphs, 4))
-        page.setLayout(vbox(*rows, margins=(16, 0, 16, _GAP), spacing=_GAP))
+        self.graphs.setMinimumSize(*_MIN_GRAPHS_SIZE)
+        below = hbox((reach_panel, 9), (busy_panel, 8), (self.graphs, 4), spacing=_GAP)
+        page.setLayout(vbox(self._space_panel, (below, 1), margins=(16, 0, 16, _GAP), spacing=_GAP))
         self.setWidget(page)
 
     def show_ref(self, ref: Ref) -> None:
