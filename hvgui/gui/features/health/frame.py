@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from PySide6.QtWidgets import QSizePolicy, QWidget
+from PySide6.QtCore import QEvent
+from PySide6.QtWidgets import QBoxLayout, QSizePolicy, QWidget
 
 from hvgui.gui.features.health.parts import HealthPart, PartSwitch
 from hvgui.gui.widgets.controls import hbox, vbox
@@ -10,7 +11,7 @@ from hvgui.gui.widgets.message_banner import MessageBanner
 
 _ANSWER_LINES = 3
 _GAP = 8
-_ROW_GAP = 16
+_IGNORED = QSizePolicy.Policy.Ignored
 
 
 class PartFrame(QWidget):
@@ -23,8 +24,9 @@ class PartFrame(QWidget):
         super().__init__(parent)
         self.switch = PartSwitch(self)
         self._widgets: dict[HealthPart, tuple[QWidget, ...]] = {}
+        self._shown_controls: QWidget | None = None
         self._answers = vbox(spacing=0)
-        self._row = hbox(self.switch, spacing=_ROW_GAP)
+        self._row = hbox(self.switch, spacing=_GAP)
         self._bodies = vbox(spacing=0)
         self.setLayout(vbox(self._answers, self._row, (self._bodies, 1), margins=0, spacing=_GAP))
 
@@ -34,7 +36,6 @@ class PartFrame(QWidget):
         # An AnswerView shows its band with each new answer, even while another part is shown.
         holder = QWidget(self)
         holder.setLayout(vbox(banner, margins=0))
-        controls.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
         self._answers.addWidget(holder)
         self._row.addWidget(controls, 1)
         self._bodies.addWidget(body, 1)
@@ -51,3 +52,20 @@ class PartFrame(QWidget):
                     widget.hide()
         for widget in self._widgets[part]:
             widget.show()
+        _, self._shown_controls, _ = self._widgets[part]
+        self._fit_row()
+
+    def event(self, event: QEvent) -> bool:
+        """Follow its width, and the width that the controls need."""
+        if event.type() in (QEvent.Type.Resize, QEvent.Type.LayoutRequest):
+            self._fit_row()
+        return super().event(event)
+
+    def _fit_row(self) -> None:
+        """Put the controls below the switch if a narrow window would cut them off beside it."""
+        controls = self._shown_controls
+        if controls is None:
+            return
+        fits = self.switch.sizeHint().width() + _GAP + controls.minimumSizeHint().width() <= self.width()
+        self._row.setDirection(QBoxLayout.Direction.LeftToRight if fits else QBoxLayout.Direction.TopToBottom)
+        controls.setSizePolicy(_IGNORED, _IGNORED if fits else QSizePolicy.Policy.Fixed)

@@ -27,6 +27,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     ElidedLabel,
     Gap,
+    ScrollArea,
     WrappedLabel,
     enable_unless,
     hbox,
@@ -84,11 +85,15 @@ class ValidationPanel(QWidget):
 
     def _make_tests(self) -> QWidget:
         card = Panel(self)
-        self.map = ValidationMap(card)
+        # With the list of tasks open, a small window is too low for the picture.
+        self._map_area = ScrollArea(card, scrolls_sideways=False)
+        self.map = ValidationMap(self._map_area)
+        self._map_area.set_content(self.map)
         self.selection = ValidationSelection(card)
         self.selection.tree.hide()
         self.counts = ElidedLabel(card, name="verdict counts")
-        card.setLayout(vbox((self.map, 1), (self.selection.tree, 1), self.counts, margins=(12, 8, 12, 8), spacing=4))
+        tests = ((self._map_area, 1), (self.selection.tree, 1))
+        card.setLayout(vbox(*tests, self.counts, margins=(12, 8, 12, 8), spacing=4))
         return card
 
     def _make_findings(self) -> QWidget:
@@ -191,7 +196,7 @@ class ValidationPanel(QWidget):
 
     def _show_selection(self, *, is_shown: bool) -> None:
         """Show the check boxes of the tests in place of their picture."""
-        self.map.setVisible(not is_shown)
+        self._map_area.setVisible(not is_shown)
         self.selection.tree.setVisible(is_shown)
         self.choose.setText(tr("Show the results") if is_shown else tr(_CHOOSE))
         if is_shown:
