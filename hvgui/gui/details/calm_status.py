@@ -57,6 +57,7 @@ class CalmStatus(QObject):
         self.forecast.changed.connect(self.changed)
         self._volume = VolumeStatus(view)
         self._counted_vms: dict[Ref, Status] = {}
+        self._failures: Status | None = None
         view.health.changed.connect(self.changed)
         view.refreshed.connect(self._on_refresh)
 
@@ -75,8 +76,9 @@ class CalmStatus(QObject):
     def of_failures(self) -> Status | None:
         """Return the status that names the failed objects of the cluster, or None if there are none."""
         self.stop()
-        status = _of_events(self._view)
-        return status if status.tone is Rating.BAD else None
+        if self._failures is None:
+            self._failures = _of_events(self._view)
+        return self._failures if self._failures.tone is Rating.BAD else None
 
     def stop(self) -> None:
         """Stop calculating, because the line has something else to say."""
@@ -98,6 +100,8 @@ class CalmStatus(QObject):
         return _of_object(self._view, ref)
 
     def _on_refresh(self, refresh: Refresh) -> None:
+        if refresh.replaced or refresh.nodes or refresh.vms or refresh.removed_vms or refresh.things:
+            self._failures = None
         if refresh.vms or refresh.removed_vms or refresh.things:
             self._counted_vms.clear()
 

@@ -130,7 +130,8 @@ class ValidationMap(PaintedChart):
             tint = Ink.MUTED if self._is_outdated else tint
             is_trouble = verdict in (Verdict.FAILED, Verdict.WARNING)
             box(painter, place, 4, faded(inks.tone(tint), 0.16), inks.tone(tint) if is_trouble else None)
-            corner = place.center() - QPointF(_ICON_PIXELS / 2, _ICON_PIXELS / 2)
-            painter.drawPixmap(corner.toPoint(), pixmap(drawing, tint, _ICON_PIXELS))
+            pixels = max(1, min(_ICON_PIXELS, int(place.width()) - 2))
+            corner = place.center() - QPointF(pixels / 2, pixels / 2)
+            painter.drawPixmap(corner.toPoint(), pixmap(drawing, tint, pixels))
         if test_id == self.current:
             box(painter, place, 4, None, inks.text if self.hasFocus() else inks.accent, 2)

@@ -27,7 +27,7 @@ def of_vm(kind: str, number: int) -> HealthFinding:
 def test_same_fault_on_further_vms_is_folded_and_new_ones_are_marked(qtbot: QtBot) -> None:
     findings = (*(of_vm("iso", number) for number in range(29)), of_vm("owner", 0))
     report = replace(first_look(Cluster(small_record())), findings=findings)
-    monitor: Any = SimpleNamespace(report=report, error="", is_checking=False, fraction=None)
+    monitor: Any = SimpleNamespace(report=report, error="", is_checking=False, is_outdated=False, fraction=None)
     fixes: Any = SimpleNamespace(in_effect=(), runbook_steps=0, skip_ahead=lambda: None)
     window = QWidget()
     qtbot.addWidget(window)
