@@ -109,6 +109,39 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
 
 
 @pytest.mark.thorough
+def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(small_record((small_vm(0, 0), small_vm(1, 1)), 3))
+    window = app.window
+    window.resize(1366, 768)
+    panel = _open(app, Ref(Kind.CLUSTER), "cluster.what-if")
+    _choose(panel, CaseKind.ANY)  # It has the most controls.
+    _answer(qtbot, panel)
+    qtbot.waitUntil(lambda: panel.picture.height() >= 300)
+    row = panel.controls.tab_stops
+    middles = [control.mapTo(window, control.rect().center()).y() for control in row]
+    assert max(middles) - min(middles) <= 2
+    assert panel.banner.mapTo(window, panel.banner.rect().bottomLeft()).y() < min(middles)
+    assert cut_texts(window) == []
+
+    panel.picture.switch.click()
+    panel.picture.nodes.before.click()
+    assert panel.picture.nodes.isVisible() and not panel.picture.nodes.cards.is_after
+
+    panel.kind.setFocus()
+    reached = set()
+    for _ in panel.tab_stops:
+        reached.add(window.focusWidget())
+        window.focusNextChild()
+    wanted = {*row, panel.next_step, panel.picture.nodes.cards, panel.picture.switch, *panel.answer.details.links}
+    # Of two buttons that exclude each other, an arrow key leads to the one that isn't pressed.
+    assert wanted - reached <= {panel.picture.nodes.after}
+
+    qtbot.keyClick(panel.controls.more, Qt.Key.Key_Space)
+    assert panel.controls.menu.isVisible() and panel.try_it.isEnabled() and panel.export.report.isEnabled()
+    panel.controls.menu.close()
+
+
+@pytest.mark.thorough
 def test_cases_are_counted_as_unknown_if_a_vm_may_be_running(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=2, flaws=())
     OMISSIONS["without the state of one VM"](inventory)

@@ -27,6 +27,7 @@ N1, N2, N3 = (NodeId(number) for number in range(3))
 DRAIN, LOAD = WhatIfCase(WhatIfKind.DRAIN, (N1,)), WhatIfCase(WhatIfKind.LOAD, load_factor=1.25)
 MOVED, LEFT = VmFate(VmId(0), 0.1, N2), VmFate(VmId(0), 0.0, N1, "VM00 stays on NODE1.")
 RESTARTED = VmFate(VmId(0), 45.0, N2)
+UNCLUSTERED = VmFate(VmId(0), None, is_clustered=False)
 
 
 def three_nodes() -> Cluster:
@@ -38,7 +39,7 @@ def three_nodes() -> Cluster:
     ("outcome", "rating", "sentence"),
     [
         (WhatIfOutcome(DRAIN, (MOVED,)), Rating.GOOD, "If NODE1 is drained, its VMs move to other nodes unnoticed."),
-        (WhatIfOutcome(DRAIN, (LEFT,)), Rating.WARNING, "If NODE1 is drained, VM00 can't move. VM00 stays on NODE1."),
+        (WhatIfOutcome(DRAIN, (LEFT,)), Rating.WARNING, "If NODE1 is drained, VM00 can't move."),
         (
             WhatIfOutcome(DRAIN, (replace(MOVED, connections_lost=2),)),
             Rating.WARNING,
@@ -62,7 +63,7 @@ def three_nodes() -> Cluster:
         (
             WhatIfOutcome(LOAD, (LEFT,)),
             Rating.WARNING,
-            "If the load rises by 25 %, VM00 doesn't get enough processor time. VM00 stays on NODE1.",
+            "If the load rises by 25 %, VM00 doesn't get enough processor time.",
         ),
     ],
 )
@@ -91,6 +92,11 @@ def _crash(*reasons: Reason, fates: tuple[VmFate, ...] = (RESTARTED,)) -> WhatIf
             _crash(Reason(ReasonCode.ALREADY_DOWN, (VmId(1),))),
             "If NODE1 fails, VM01 stays offline",
             "1 VM stays offline, 45 s until 1 VM is back",
+        ),
+        (
+            _crash(Reason(ReasonCode.NO_HOST, (VmId(1),)), fates=(UNCLUSTERED, VmFate(VmId(1), None))),
+            "If NODE1 fails, VM00 and VM01 stay offline",
+            "2 VMs stay offline",
         ),
         (
             WhatIfOutcome(DRAIN, (MOVED,), 20.0),

@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.reports.what_if_report import fate_sentences, repair_text
 from hvgui.gui.features.health.what_if.cases import case_clause
-from hvgui.gui.features.health.what_if.figures import case_figures
+from hvgui.gui.features.health.what_if.figures import case_figures, offline_vms
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized, vm_names
@@ -122,14 +122,17 @@ def case_sentence(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     if outcome.verdict is not None:
         return failure_sentence(cluster, outcome.verdict)
     headline, reason = _words_of_trial(outcome, cluster)
-    return Brief(headline, outcome=reason).summary
+    if value_of(outcome) is VerdictValue.UNKNOWN:
+        return f"{headline}. {reason}"
+    return f"{headline}."
 
 
 def _words_of_verdict(
     outcome: WhatIfOutcome, verdict: FailureVerdict, cluster: Cluster, report: WhatIfReport | None
 ) -> tuple[str, str]:
     """Return the headline and the quiet line for the failure of nodes or of a place."""
-    headline = failure_headline(cluster, verdict)
+    # The headline counts the same VMs as the figure, although a verdict leaves out those that aren't clustered.
+    headline = failure_headline(cluster, replace(verdict, offline=offline_vms(outcome) or verdict.offline))
     quiet_line = failure_reason(cluster, verdict)
     if verdict.reasons:
         return headline, quiet_line
@@ -154,12 +157,20 @@ def _words_of_trial(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, str]
         return tr("The lab can't simulate that {case}", case=clause), outcome.refused
     if value_of(outcome) is VerdictValue.UNKNOWN:
         return tr("It isn't known what happens if {case}", case=clause), f"{capitalized(outcome.doubt)}."
-    harm = _harm(outcome, cluster)
-    reason = ""
-    if outcome.left_behind and not harm:
-        reason = outcome.left_behind[0].why
-    consequence = harm or _price(outcome, cluster) or _good_end(outcome)
-    return tr("If {case}, {consequence}", case=clause, consequence=consequence), reason
+    if harm := _harm(outcome, cluster):
+        return tr("If {case}, {consequence}", case=clause, consequence=harm), ""
+    consequence = _price(outcome, cluster) or _good_end(outcome)
+    return tr("If {case}, {consequence}", case=clause, consequence=consequence), _reason_of_trial(outcome)
+
+
+def _reason_of_trial(outcome: WhatIfOutcome) -> str:
+    if outcome.case.kind is WhatIfKind.DRAIN and outcome.left_behind:
+        return tr("The node won't be empty. Trying it shows why.")
+    if outcome.left_behind:
+        return outcome.left_behind[0].why
+    if outcome.case.kind is WhatIfKind.LOAD and not outcome.troubles:
+        return tr("No node becomes overloaded.")
+    return ""
 
 
 def _harm(outcome: WhatIfOutcome, cluster: Cluster) -> str:
@@ -195,7 +206,7 @@ def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
 
 def _good_end(outcome: WhatIfOutcome) -> str:
     if outcome.case.kind is WhatIfKind.LOAD:
-        return tr("every VM still gets the processor time that it needs")
+        return tr("every VM still gets enough processor time")
     if outcome.case.kind is WhatIfKind.DRAIN:
         if outcome.fates:
             return tr("its VMs move to other nodes unnoticed")
