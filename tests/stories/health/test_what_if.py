@@ -81,7 +81,7 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     card = page.cards.cards[0]
     card.click()
     panel = visible_widget(app, WhatIfPanel)
-    assert panel.next_step.text() == "Cancel"
+    assert panel.next_step.text() == "Cancel the simulation"
     assert not card.isVisible() and not page.list.isVisible()
     assert _answer(qtbot, panel).startswith("If HV01 fails, a rule is broken. The VMs restart, but DC01 and DC02 run")
     assert panel.answer.brief.rating is card.card.rating
@@ -115,6 +115,7 @@ def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qt
     window.resize(1366, 768)
     panel = _open(app, Ref(Kind.CLUSTER), "cluster.what-if")
     _choose(panel, CaseKind.ANY)  # It has the most controls.
+    assert {card.remark for card in panel.picture.nodes.cards.placed.picture.cards} == {"As it is now"}
     _answer(qtbot, panel)
     qtbot.waitUntil(lambda: panel.picture.height() >= 300)
     row = panel.controls.tab_stops
@@ -125,7 +126,7 @@ def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qt
 
     panel.picture.switch.click()
     panel.picture.nodes.before.click()
-    assert panel.picture.nodes.isVisible() and not panel.picture.nodes.cards.is_after
+    assert panel.picture.nodes.isVisible() and panel.picture.nodes.before.isChecked()
 
     panel.kind.setFocus()
     reached = set()
@@ -139,6 +140,12 @@ def test_one_row_of_controls_stands_above_a_large_picture_and_tab_reaches_all(qt
     qtbot.keyClick(panel.controls.more, Qt.Key.Key_Space)
     assert panel.controls.menu.isVisible() and panel.try_it.isEnabled() and panel.export.report.isEnabled()
     panel.controls.menu.close()
+
+    window.resize(1024, 700)
+    qtbot.waitUntil(panel.controls.before_entry.isVisible)
+    assert panel.controls.before_entry.isChecked() and not panel.picture.nodes.before.isVisible()
+    trigger(panel.controls.before_entry)
+    assert panel.picture.nodes.cards.is_after and not panel.controls.before_entry.isChecked()
 
 
 @pytest.mark.thorough

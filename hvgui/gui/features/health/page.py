@@ -223,6 +223,7 @@ class HealthPage(QWidget):
 
         if self.what_if is None:
             self.what_if = WhatIfPanel(self._context, self._cluster_view, self.frame)
+            self.what_if.answer.changed.connect(self._order_tab_stops)  # Its links come with the answer.
             self.frame.add(HealthPart.WHAT_IF, self.what_if.banner, self.what_if.controls, self.what_if)
         return self.what_if
 

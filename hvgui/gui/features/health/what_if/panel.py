@@ -85,7 +85,6 @@ class WhatIfPanel(ScrollArea):
         bridge.timeline_changed.connect(self._show_controls)
 
     def _build(self) -> None:
-        # With the list of tasks open, a small window has too little height for the picture and the remarks.
         self.picture = CasePicture(self)
         self.answer = AnswerView(self, "what-if answer", self.picture, max_lines=_REMARK_LINES)
         self.answer.setAccessibleName(tr("What if"))
@@ -93,9 +92,10 @@ class WhatIfPanel(ScrollArea):
         links = self.answer.details.row
         links.insertWidget(links.indexOf(self.answer.findings.more) + 1, self.picture.switch)
         links.addWidget(self.picture.nodes.key, 1)
+        # With the list of tasks open, a small window has too little height for the picture and the remarks.
         self.set_content(self.answer)
         self.banner = self.answer.banner
-        self._offer(tr("Cancel"), self.run.cancel)
+        self._offer(tr("Cancel the simulation"), self.run.cancel)
         self.controls = WhatIfControls(self._bridge.cluster, self.picture.nodes, self)
         self.kind = self.controls.kind
         self.case_box = self.controls.case_box
@@ -169,7 +169,7 @@ class WhatIfPanel(ScrollArea):
         self._keys = {}
         self._values = Counter()
         self.case_box.show_cases((), self._bridge.cluster)
-        self.picture.clear()
+        self.picture.show_present(self._bridge.cluster)
         self.answer.show_sentence(tr("Simulating on a copy of the lab..."))
         self._show_controls()
 
@@ -219,8 +219,9 @@ class WhatIfPanel(ScrollArea):
         self.case_box.choose(case)
         self.shown = None if case is None else run.outcomes.get(case)
         if self.shown is None:
-            self.picture.clear()
             self.answer.show_brief(self._why_no_answer())
+            if before is not None:
+                self.picture.show_present(run.cluster)
         else:
             self._show_brief(self.shown)
             if self.shown is not before:
@@ -275,7 +276,7 @@ class WhatIfPanel(ScrollArea):
         enable_unless(self.try_it, why_not_try, explanation)
         enable_unless(self.again, tr("The simulation is still running.") if run.is_busy else "")
         if run.is_busy:
-            self._offer(tr("Cancel"), run.cancel)
+            self._offer(tr("Cancel the simulation"), run.cancel)
         elif run.report is None or not run.report.is_complete:
             self._offer(tr("Run again"), run.start)
         elif why_not_try:

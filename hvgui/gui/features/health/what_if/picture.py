@@ -30,6 +30,8 @@ from hvgui.requests.core.request import node_name, vm_name
 
 _MAX_TOOLTIPS = 1_000
 """Wording what becomes of more VMs would hold up the window. The list has them all."""
+_MAX_VMS_WHILE_WAITING = 500
+"""Drawing more would delay the answer."""
 _MAX_NODES_WITH_WORDS = 32
 """More cards are too small to name a warning. Their frame shows it, and the remarks explain it."""
 _TableContext = tuple[Cluster, WhatIfKind]
@@ -56,12 +58,13 @@ class CasePicture(QStackedWidget):
         self.list.opened.connect(self._open_row)
         self.nodes.before.clicked.connect(self._show_nodes)
         self.nodes.after.clicked.connect(self._show_nodes)
-        self.clear()
+        self._show_page()
 
-    def clear(self) -> None:
-        """Show no case."""
+    def show_present(self, cluster: Cluster) -> None:
+        """Show the nodes as they are, while there is no case to show."""
         self._fates = ()
-        self.nodes.show_change(None)
+        is_quick = len(cluster.vms) <= _MAX_VMS_WHILE_WAITING
+        self.nodes.show_change(ClusterChange(cluster.fork(), {}, _present_card) if is_quick else None)
         self._show_page()
 
     def show_outcome(self, outcome: WhatIfOutcome, cluster: Cluster) -> None:
@@ -122,6 +125,10 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome) -> ClusterChange:
     }
     dress = partial(_changed_card, cluster, outcome, targets, {fate.vm for fate in outcome.stays_down})
     return ClusterChange(cluster, targets, dress, troubles, tooltips)
+
+
+def _present_card(card: NodeCard, _is_after: bool) -> NodeCard:
+    return replace(card, remark=tr("As it is now"))
 
 
 def _changed_card(
@@ -218,7 +225,7 @@ def _fate_table(downtime_text: Callable[[float], str]) -> TableKind:
             Column("clients", "Clients", _clients, 22, tip=_clients),
         ),
         sorted_by=None,
-        empty="No virtual machine is affected.",
+        empty="There are no virtual machines to list.",
         key=lambda fate: fate.vm,
         one_at_a_time=True,
     )
