@@ -98,7 +98,7 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     assert panel.shown.case.nodes != (0,)
     panel.picture.switch.click()
     fate = panel.picture.table.rows[0]
-    assert panel.picture.list.written()[1][2] == f"Restarts on {cluster_of(app).nodes[fate.node].name}"
+    assert panel.picture.list.written()[1][1] == f"Restarts on {cluster_of(app).nodes[fate.node].name}"
     panel.picture.list.opened.emit(fate)
     assert app.window.panes.refs == (vm_ref(fate.vm),)
 

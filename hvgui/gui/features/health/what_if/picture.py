@@ -216,13 +216,13 @@ def _clients(context: _TableContext, fate: VmFate) -> str:
 
 def _fate_table(downtime_text: Callable[[float], str]) -> TableKind:
     return TableKind(
-        id="affected vms",
+        id="vms of a case",
         rows="Affected virtual machines",
         columns=(
             Column("vm", "Virtual machine", lambda context, fate: vm_name(context[0], fate.vm), 18, icon=_icon),
-            Number("down", "Downtime", lambda _, fate: _downtime(fate), 18, downtime_text),
             Column("result", "Result", _result, 44, takes_rest=True, tip=_result),
             Column("clients", "Clients", _clients, 22, tip=_clients),
+            Number("down", "Downtime", lambda _, fate: _downtime(fate), 18, downtime_text),
         ),
         sorted_by=None,
         empty="There are no virtual machines to list.",
