@@ -1,7 +1,7 @@
 """How soon the window has a first answer and picture: `python tests/bench/first_answers.py [SAMPLE]`.
 
-Plan maintenance, Balance and Health are each opened for the first time, in a program that has just started. The aim
-is a second on the first sample. The time of the first forecast of Migrate is the measure for this computer.
+Plan maintenance, Balance, Health and Capacity are each opened for the first time, in a program that has just started.
+The aim is a second on the first sample. The time of the first forecast of Migrate is the measure for this computer.
 
 On a busy computer, look at the processor time, which Linux tells for the program and its workers together. On an idle
 one with several processors, the answer comes no later than that.
@@ -43,10 +43,15 @@ def _has_findings() -> bool:
     return any(tab.cluster_view.health.report is not None for tab in _shown("HealthTab"))
 
 
+def _has_options() -> bool:
+    return any(page.answers.options for page in _shown("CapacityPage"))
+
+
 ANSWERS: dict[str, Callable[[], bool]] = {
     "cluster.maintenance": _has_night,
     "cluster.balance": _has_moves,
     "cluster.health": _has_findings,
+    "cluster.capacity": _has_options,
 }
 
 

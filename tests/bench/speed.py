@@ -90,6 +90,7 @@ def table_rows(size: str) -> dict[str, Row]:
     start, clicks = ("start", pick(2, 1, 1)), ("clicks", large, *pick((), ("choose",), ()))
     frames = pick(100, 30, 2)
     capacity = ("capacity_command", pick("medium-business-3", "small-business", "small-business"))
+    rows = ("capacity_rows", capacity[1])
     return {
         "day": Row([Line(f"{day:g} h of `{name}`, {vms} VMs", ("sample_hours", name, day)) for name, vms in samples]),
         "figures": Row(
@@ -120,6 +121,14 @@ def table_rows(size: str) -> dict[str, Row]:
                 Line("The same (elapsed)", capacity, "elapsed", times_as_fast=1.34),
             ],
             turns=2,
+            baseline=CAPACITY_BASELINE,
+        ),
+        "capacity-rows": Row(
+            [
+                Line(f"Capacity's rows in the window, `{capacity[1]}`", rows, times_as_fast=10),
+                Line("The same (elapsed)", rows, "elapsed", times_as_fast=10),
+            ],
+            turns=1,
             baseline=CAPACITY_BASELINE,
         ),
         "storm": Row(

@@ -310,6 +310,15 @@ def first_forecasts(source: Path, name: str) -> Figures:
     return {**seconds, "value": sum(seconds.values())}
 
 
+def capacity_rows(source: Path, name: str) -> Figures:
+    """Measure the window and its workers from opening Capacity until its options have their rows."""
+    from first_answers import first_answer_seconds
+
+    sys.path.insert(0, str(source))
+    processor_seconds, seconds = first_answer_seconds(name, "cluster.capacity")
+    return {"value": processor_seconds, "elapsed": seconds}
+
+
 FRAME_COMMANDS = {"Migrate": "vm.live-migrate-ask", "Drain": "node.drain"}
 
 
@@ -355,7 +364,9 @@ ENGINE_WORKLOADS = {
 SHORT_WORKLOADS = ("imported_forecasts",)
 """Their labs take ten times as long to build as the work takes, and one measurement varies by a third."""
 _COPIES = 9
-WINDOW_WORKLOADS = {one.__name__: one for one in (start, skip_ahead, first_forecasts, job_frames, clicks)}
+WINDOW_WORKLOADS = {
+    one.__name__: one for one in (start, skip_ahead, first_forecasts, capacity_rows, job_frames, clicks)
+}
 """Each measures itself."""
 
 
