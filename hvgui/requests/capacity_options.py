@@ -73,12 +73,13 @@ class NewVmsOption(msgspec.Struct, frozen=True):
 
 
 OptionWish = ShrinkOption | MemoryOption | NodesOption | DrivesOption | StorageOption | ReplacementOption | NewVmsOption
+OptionKind = Literal["as-it-is", "shrink", "memory", "nodes", "drives", "storage", "replacement", "new-vms"]
 
 
 class CapacityOption(msgspec.Struct, frozen=True):
     """A row of the options: a change, and the cluster after it."""
 
-    kind: Literal["as-it-is", "shrink", "memory", "nodes", "drives", "storage", "replacement", "new-vms"]
+    kind: OptionKind
     title: str
     """`768 GB in HV01, HV02 and HV03`."""
     wish: OptionWish | None
@@ -107,6 +108,8 @@ class CapacityOption(msgspec.Struct, frozen=True):
     """Whether `licenses` does."""
     is_night_pending: bool = False
     """Whether its patch night is still to be simulated."""
+    is_untried: bool = False
+    """Whether its size and all its figures are still to be found too."""
 
     @property
     def nearest(self) -> Runway:

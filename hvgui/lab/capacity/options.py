@@ -43,6 +43,7 @@ from hvgui.requests.capacity_options import (
     MemoryOption,
     NewVmsOption,
     NodesOption,
+    OptionKind,
     OptionWish,
     ReplacementOption,
     ShrinkOption,
@@ -59,8 +60,15 @@ _USUAL_EXTENSION = 1.25
 _NODE_RESOURCE_KINDS = ("memory", "cpu", "virtual processors")
 _MAX_NODES = 64
 _MAX_NODES_WITH_POOL = 16
-_SHARE_OF_ROWS = 0.05
-"""Of the time for all options. The rest goes into their patch nights."""
+_BLANK_ROWS: dict[type[OptionWish], tuple[OptionKind, str]] = {
+    ShrinkOption: ("shrink", "Shrink oversized VMs"),
+    MemoryOption: ("memory", "More memory"),
+    NodesOption: ("nodes", "More nodes"),
+    DrivesOption: ("drives", "More drives"),
+    StorageOption: ("storage", "More storage"),
+    ReplacementOption: ("replacement", "New nodes"),
+    NewVmsOption: ("new-vms", "New VMs"),
+}
 _NO_NIGHT = "A patch night wasn't simulated. Use Plan maintenance for that."
 
 
@@ -109,17 +117,12 @@ def capacity_options(
     # All options go through the same day before their nights.
     start = world.fork()
     start.expect_many_copies()
-    rows, changed = _rows_and_worlds(start, question, wishes, lambda share: on_progress(share * _SHARE_OF_ROWS))
-    done: list[CapacityOption] = []
-
-    def pause() -> None:
-        on_progress(_SHARE_OF_ROWS + (1 - _SHARE_OF_ROWS) * len(done) / len(rows))
-
-    for row in rows:
-        # Applying an option again could take seconds, because a pool moves its data onto new drives.
-        finished = _with_night_in(changed[row.wish], row, world.cluster, pause) if row.is_night_pending else row
-        done.append(finished)
-    return tuple(done)
+    all_wishes = _all_wishes(world.cluster, wishes)
+    rows: list[CapacityOption] = []
+    trials = _Trials(start, question, lambda: on_progress(len(rows) / len(all_wishes)))
+    for wish in all_wishes:
+        rows.append(trials.with_night(trials.row(wish)))  # noqa: PERF401  the progress counts them
+    return tuple(rows)
 
 
 def option_rows(
@@ -128,56 +131,34 @@ def option_rows(
     wishes: Sequence[OptionWish],
     on_progress: Callable[[float], None],
 ) -> tuple[CapacityOption, ...]:
-    """Like `capacity_options`, but leave the patch nights, which take nearly all the time, to `with_patch_night`."""
-    return _rows_and_worlds(world, question, wishes, on_progress)[0]
+    """Like `capacity_options`, but leave what takes seconds to `finished_row`.
 
-
-def _rows_and_worlds(
-    world: World,
-    question: CapacityQuestion,
-    wishes: Sequence[OptionWish],
-    on_progress: Callable[[float], None],
-) -> tuple[tuple[CapacityOption, ...], dict[OptionWish | None, World]]:
-    all_wishes = list(dict.fromkeys((*usual_wishes(world.cluster), *wishes)))
-    for wish in wishes:
-        check_wish(world.cluster, wish)
-    rows: list[CapacityOption] = []
-    trials = _Trials(world, question, lambda: on_progress(len(rows) / (len(all_wishes) + 1)))
-    rows.append(trials.as_it_is)
-    for wish in all_wishes:
-        rows.append(trials.option(wish))  # noqa: PERF401  the progress counts them
-    changes_with_notes = (_with_full_volume(row, rows[0], question.months) for row in rows[1:])
-    return (rows[0], *changes_with_notes), trials.changed
-
-
-def with_patch_night(world: World, row: CapacityOption, pause: Callable[[], None]) -> CapacityOption:
-    """Return a row with the duration of a simulated patch night, or with a note on why there is none.
-
-    `world` is the one that `option_rows` was given. It isn't changed.
+    That is each patch night, and all of an option that gives a pool drives, over which it spreads its data for a day.
     """
-    if not row.is_night_pending:
-        return row
-    changed = _without_random_failures(world)
-    if apply_stages(changed, row.stages, pause):
-        return replace(row, is_night_pending=False, notes=(*row.notes, _NO_NIGHT))
-    return _with_night_in(changed, row, world.cluster, pause)
+    all_wishes = _all_wishes(world.cluster, wishes)
+    rows: list[CapacityOption] = []
+    trials = _Trials(world, question, lambda: on_progress(len(rows) / len(all_wishes)))
+    for wish in all_wishes:
+        if world.cluster.pool.exists and isinstance(wish, NodesOption | DrivesOption | ReplacementOption):
+            rows.append(replace(trials.blank_row(wish), is_night_pending=True, is_untried=True))
+        else:
+            rows.append(trials.row(wish))
+    return tuple(rows)
 
 
-def _with_night_in(changed: World, row: CapacityOption, today: Cluster, pause: Callable[[], None]) -> CapacityOption:
-    """`changed` is the lab with the option, and `today` the cluster without it."""
-    row = replace(row, is_night_pending=False)
-    night = steps_of_patch_night(changed, pause)
-    if night is None:
-        return replace(row, notes=(*row.notes, _NO_NIGHT))
-    if night.stopped:
-        return replace(row, notes=(*row.notes, f"A patch night stops. {night.stopped}"))
-    return replace(row, night_seconds=night.seconds, is_night_assumed=are_times_assumed(today))
+def finished_row(
+    world: World, question: CapacityQuestion, row: CapacityOption, pause: Callable[[], None]
+) -> CapacityOption:
+    """Return a row of `option_rows` as `capacity_options` has it, given the same world and question."""
+    trials = _Trials(world, question, pause)
+    return trials.with_night(trials.row(row.wish))
 
 
-def _without_random_failures(world: World) -> World:
-    copy = world.fork()
-    run.apply(copy, StopChaos(), Silent())
-    return copy
+def _all_wishes(cluster: Cluster, wishes: Sequence[OptionWish]) -> list[OptionWish | None]:
+    """Return what each row is for. None stands for the cluster as it is. Raises CapacityError."""
+    for wish in wishes:
+        check_wish(cluster, wish)
+    return list(dict.fromkeys((None, *usual_wishes(cluster), *wishes)))
 
 
 def _with_full_volume(row: CapacityOption, as_it_is: CapacityOption, months: int) -> CapacityOption:
@@ -214,9 +195,10 @@ class _Trials:
     """Tries options on copies of one state of the lab, for one question."""
 
     def __init__(self, world: World, question: CapacityQuestion, pause: Callable[[], None]) -> None:
-        self._world = _without_random_failures(world)
+        self._world = world.fork()
+        run.apply(self._world, StopChaos(), Silent())
         self._pause = pause
-        self.changed: dict[OptionWish | None, World] = {}
+        self._changed: dict[OptionWish | None, World] = {}
         """The lab with each option whose patch night is pending."""
         self._cluster = self._world.cluster
         self._question = completed(self._cluster, world.now_ns, question)
@@ -226,8 +208,30 @@ class _Trials:
         row = CapacityOption("as-it-is", "As it is", None, self._unknown)
         self.as_it_is = self._awaiting_night(self._with_figures(row, self._cluster), self._world)
 
-    def option(self, wish: OptionWish) -> CapacityOption:  # noqa: PLR0911  one for each kind
-        """Return the row of a wish."""
+    def row(self, wish: OptionWish | None) -> CapacityOption:
+        """Return the row of a wish, or of the cluster as it is, without its patch night."""
+        if wish is None:
+            return self.as_it_is
+        return _with_full_volume(self._option(wish), self.as_it_is, self._question.months)
+
+    def blank_row(self, wish: OptionWish) -> CapacityOption:
+        """Return a row that only names the kind of option."""
+        kind, title = _BLANK_ROWS[type(wish)]
+        return CapacityOption(kind, title, wish, self._unknown)
+
+    def with_night(self, row: CapacityOption) -> CapacityOption:
+        """Return what `row` has returned with the duration of a patch night, or with a note on why there is none."""
+        if not row.is_night_pending:
+            return row
+        row = replace(row, is_night_pending=False)
+        night = steps_of_patch_night(self._changed.pop(row.wish), self._pause)
+        if night is None:
+            return replace(row, notes=(*row.notes, _NO_NIGHT))
+        if night.stopped:
+            return replace(row, notes=(*row.notes, f"A patch night stops. {night.stopped}"))
+        return replace(row, night_seconds=night.seconds, is_night_assumed=are_times_assumed(self._cluster))
+
+    def _option(self, wish: OptionWish) -> CapacityOption:  # noqa: PLR0911  one for each kind
         if isinstance(wish, NewVmsOption):
             return self._new_vms_option(wish)
         if isinstance(wish, DrivesOption):
@@ -270,7 +274,7 @@ class _Trials:
             return row
         if len(changed.cluster.vms) > MAX_VMS_OF_NIGHT:
             return replace(row, notes=(*row.notes, _NO_NIGHT))
-        self.changed[row.wish] = changed
+        self._changed[row.wish] = changed
         return replace(row, is_night_pending=True)
 
     def _try_change(self, row: CapacityOption, change: CapacityChange) -> tuple[CapacityOption, World | None]:
@@ -325,7 +329,7 @@ class _Trials:
     # The kinds of options
 
     def _shrink_option(self, wish: ShrinkOption) -> CapacityOption:
-        row = CapacityOption("shrink", "Shrink oversized VMs", wish, self._unknown)
+        row = self.blank_row(wish)
         sizing = right_sizing(self._cluster)
         vms = [vm for vm in sizing.vms if vm.can_shrink and (wish.vms is None or vm.vm in wish.vms)]
         if not vms:
@@ -333,7 +337,7 @@ class _Trials:
         return self._smallest_that_lasts(row, [changes.shrink(self._cluster, vms)], ())
 
     def _memory_option(self, wish: MemoryOption) -> CapacityOption:
-        row = CapacityOption("memory", "More memory", wish, self._unknown)
+        row = self.blank_row(wish)
         cluster = self._cluster
         if not wish.memory_bytes and rests_on_stand_in(cluster, None, Input.NODE_MEMORY):
             return replace(row, refused="The memory of a node wasn't read, so it isn't known which nodes need more.")
@@ -361,7 +365,7 @@ class _Trials:
         # One more node for rounding up, and one that may fail.
         least = max([2 + int(nodes_in_use), *(volume.resiliency.min_nodes for volume in self._cluster.pool.volumes)])
         counts = self._counts_to_try(wish.count, least, self._max_new_nodes())
-        row = CapacityOption("replacement", "New nodes", wish, self._unknown)
+        row = self.blank_row(wish)
         sizes = (changes.replacement(self._cluster, wish, count) for count in counts)
         return self._smallest_that_lasts(row, sizes, (*_NODE_RESOURCE_KINDS, "pool"))
 
@@ -379,7 +383,7 @@ class _Trials:
         for_cpu = (self._use_at_end("cpu") - limits["cpu"]) / like.processor.logical - 1
         least_per_site = max(1, int(max(for_memory, for_cpu)) // site_count)
         counts = self._counts_to_try(wish.count, least_per_site, self._max_new_nodes() // site_count)
-        row = CapacityOption("nodes", "More nodes", wish, self._unknown)
+        row = self.blank_row(wish)
         sizes = (changes.more_nodes(cluster, count, like) for count in counts)
         return self._smallest_that_lasts(row, sizes, _NODE_RESOURCE_KINDS)
 
@@ -395,7 +399,7 @@ class _Trials:
         return range(min(least, max(1, most)), max(1, most) + 1)
 
     def _drives_option(self, wish: DrivesOption) -> CapacityOption:
-        row = CapacityOption("drives", "More drives", wish, self._unknown)
+        row = self.blank_row(wish)
         pool = self._cluster.pool
         if not pool.exists or pool.assumed:
             return replace(
@@ -412,7 +416,7 @@ class _Trials:
         return self._smallest_that_lasts(row, [changes.more_drives(self._cluster, count)], ("pool",))
 
     def _storage_option(self, wish: StorageOption) -> CapacityOption:
-        row = CapacityOption("storage", "More storage", wish, self._unknown)
+        row = self.blank_row(wish)
         volumes = changes.volumes_on_san(self._cluster)
         if not volumes:
             return replace(row, refused="The cluster has no volume on a SAN that can be extended now.")
@@ -435,7 +439,7 @@ class _Trials:
         title = f"As it is, with {wish.count:,} new {noun}"
         if day > self._today:
             title += f" in {format_month(day)}"
-        row = CapacityOption("new-vms", title, wish, self._unknown)
+        row = replace(self.blank_row(wish), title=title)
         if like is None:
             return replace(row, refused="No VM is running that new ones could be like. Enter a size.")
         counter = self._finder.counter_for(self._cluster, self._pause)

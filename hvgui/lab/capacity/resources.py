@@ -144,7 +144,7 @@ class ResourceFinder:
                 )
             used = float(sum(volume.used_bytes for volume in volumes))
             limit = float(sum(volume.size_bytes for volume in volumes))
-            title = "Data in the pool, without its copies" if kind == "pool" else "Used space of the volumes"
+            title = "Data in the pool (copies not counted)" if kind == "pool" else "Used space of the volumes"
             resource = replace(
                 self._resource(kind, "", title, used, limit),
                 doubt=storage_doubt(cluster),
@@ -171,7 +171,7 @@ class ResourceFinder:
         raw_bytes = pool_capacity.usable_bytes(empty, widest.resiliency, widest.mirror_share) / shares[widest]
         shared = {volume.lun for volume in cluster.volumes.values()}
         limit = raw_bytes * efficiency - sum(size for volume, size in sizes.items() if volume.lun not in shared)
-        by_data = replace(volumes, limit=max(0.0, limit), limit_title="Capacity with copies and reserve")
+        by_data = replace(volumes, limit=max(0.0, limit), limit_title="Usable capacity")
         if ("allocation", "") not in self._histories:
             self._histories["allocation", ""] = past_use.allocation_history(cluster.readings).times(efficiency)
         # Volumes that are extended all the time, or are thin, use the pool up before their data does.
@@ -181,7 +181,7 @@ class ResourceFinder:
             past = self._thin_past(cluster, past)
         elif self._question.growth_percent is not None or past.trend is None or past.trend.per_day <= 0:
             return by_data
-        title = "Space that volumes take of the pool, without its copies"
+        title = "Pool space given to volumes (copies not counted)"
         allocated = replace(
             by_data,
             title=title,

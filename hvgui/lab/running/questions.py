@@ -160,19 +160,20 @@ class QuestionsOnCopies(ABC):
     ) -> Future[tuple[CapacityOption, ...]]:
         """Return the options for growth: no change, hvgui's proposals, and the user's `wishes`.
 
-        Their patch nights are left to `option_night`. Canceling the future ends it, and so does a newer call.
+        Their patch nights are left to `finished_option`. Canceling the future ends it, and so does a newer call.
         """
         self._world_of_options = self._forked()
         work = partial(worker_calls.options, question=question, wishes=tuple(wishes))
         return self._track(self._options.ask(self._world_of_options, work))
 
-    def option_night(self, row: CapacityOption) -> Future[CapacityOption]:
+    def finished_option(self, question: CapacityQuestion, row: CapacityOption) -> Future[CapacityOption]:
         """Return one of the newest options with its patch night. A newer call cancels an older one.
 
         All nights start from the state of their rows, so that they can be compared although the clock runs on.
         """
         world = self._world_of_options or self._forked()
-        return self._track(self._option_nights.ask(world, partial(worker_calls.option_night, row=row)))
+        work = partial(worker_calls.finished_option, question=question, row=row)
+        return self._track(self._option_nights.ask(world, work))
 
     @property
     def capacity_options_fraction(self) -> float | None:

@@ -90,11 +90,13 @@ def options(
     return option_rows(saved_world.restore(data), question, wishes, on_progress)
 
 
-def option_night(data: bytes, on_progress: ProgressCallback, *, row: CapacityOption) -> CapacityOption:
-    """Return an option with its patch night."""
-    from hvgui.lab.capacity.options import with_patch_night
+def finished_option(
+    data: bytes, on_progress: ProgressCallback, *, question: CapacityQuestion, row: CapacityOption
+) -> CapacityOption:
+    """Return an option with all its figures and its patch night."""
+    from hvgui.lab.capacity.options import finished_row
 
-    return with_patch_night(saved_world.restore(data), row, partial(on_progress, 0.0))
+    return finished_row(saved_world.restore(data), question, row, partial(on_progress, 0.0))
 
 
 def compare_last_night(data: bytes, on_progress: ProgressCallback) -> NightComparison:

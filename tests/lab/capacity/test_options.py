@@ -19,7 +19,7 @@ from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, World
-from hvgui.lab.capacity.options import apply_stages, capacity_options, option_rows, with_patch_night
+from hvgui.lab.capacity.options import apply_stages, capacity_options, finished_row, option_rows
 from hvgui.lab.capacity.report import CapacityError, capacity_report
 from hvgui.lab.capacity.right_sizing import needed_processors, percentile_95, right_sizing, shrink_requests
 from hvgui.requests.capacity_options import DrivesOption, MemoryOption, NewVmsOption, NodesOption, ReplacementOption
@@ -65,9 +65,19 @@ def test_rows_come_without_nights_and_get_the_same_ones_later(world: World) -> N
         rows = option_rows(world, QUESTION, [DrivesOption()], lambda _: None)
     assert [row.is_night_pending for row in rows] == [not row.refused for row in rows]
     assert any(row.refused for row in rows)
-    finished = tuple(with_patch_night(world, row, lambda: None) for row in rows)
+    finished = tuple(finished_row(world, QUESTION, row, lambda: None) for row in rows)
     assert finished == capacity_options(world, QUESTION, [DrivesOption()])
     assert not any(row.is_night_pending for row in finished)
+
+
+@pytest.mark.thorough
+def test_options_that_give_a_pool_drives_are_tried_after_the_rows_are_shown() -> None:
+    world = Lab.new(nodes=3, vms=3, storage="direct").world
+    rows = option_rows(world, QUESTION, (), lambda _: None)
+    assert [row.title for row in rows if row.is_untried] == ["More nodes", "More drives"]
+    assert not any(row.stages or row.resources for row in rows if row.is_untried)
+    finished = tuple(finished_row(world, QUESTION, row, lambda: None) for row in rows)
+    assert finished == capacity_options(world, QUESTION)
 
 
 def test_each_row_is_what_the_lab_shows_after_its_requests(world: World) -> None:

@@ -52,7 +52,7 @@ def test_room_growth_options_and_a_replacement_that_is_undone(
     assert topic_of_page(details.tabs.currentWidget(), Kind.CLUSTER) == "capacity"
     until(lambda: page.brief.figures)
     assert page.brief.figures_text.endswith("8 more VMs like VM02")
-    assert page.chart_panel.buttons["memory"].text() == "Memory: Unknown"
+    assert page.chart_panel.buttons["memory"].text().endswith(" % of limit"), "there is no date without history"
     assert not page.chart_panel.add_readings.isVisible(), "only a real cluster has readings"
     assert page.size() == details.capacity.size()
 
@@ -147,11 +147,11 @@ def nights(monkeypatch: pytest.MonkeyPatch) -> list[tuple[CapacityOption, Future
     """The patch nights that the page has asked for. The story delivers them."""
     asked: list[tuple[CapacityOption, Future[CapacityOption]]] = []
 
-    def ask(_session: Session, row: CapacityOption) -> Future[CapacityOption]:
+    def ask(_session: Session, _question: CapacityQuestion, row: CapacityOption) -> Future[CapacityOption]:
         asked.append((row, Future()))
         return asked[-1][1]
 
-    monkeypatch.setattr(Session, "option_night", ask)
+    monkeypatch.setattr(Session, "finished_option", ask)
     return asked
 
 

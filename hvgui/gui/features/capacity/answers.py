@@ -169,8 +169,12 @@ class CapacityAnswers(QObject):
 
     def _ask_for_options(self) -> Future[tuple[CapacityOption, ...]]:
         self.wishes = tuple(wish for wish in self.wishes if not self._is_gone(wish))
-        question = self.question if self.report is None else self.report.question
-        return self._bridge.session.capacity_options(question, self.wishes)
+        return self._bridge.session.capacity_options(self._answered_question, self.wishes)
+
+    @property
+    def _answered_question(self) -> CapacityQuestion:
+        """The question with the defaults that the report has filled in."""
+        return self.question if self.report is None else self.report.question
 
     def _show_options(self, options: tuple[CapacityOption, ...]) -> None:
         self.options = options
@@ -180,7 +184,10 @@ class CapacityAnswers(QObject):
         self.changed.emit()
 
     def _ask_for_night(self) -> Future[CapacityOption]:
-        return self._bridge.session.option_night(next(row for row in self.options if row.is_night_pending))
+        pending = [row for row in self.options if row.is_night_pending]
+        # A row without any figures is missed more than a night.
+        row = next((row for row in pending if row.is_untried), pending[0])
+        return self._bridge.session.finished_option(self._answered_question, row)
 
     def _show_night(self, row: CapacityOption) -> None:
         self._show_options(tuple(row if old.wish == row.wish else old for old in self.options))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, timedelta
-from itertools import groupby
+from itertools import groupby, pairwise
 
 from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QFocusEvent, QPainter, QPen, QRegion
@@ -92,6 +92,8 @@ class CapacityChart(PaintedChart):
             lines.append(LineStyle(marked(name), ColorRole.MAIN, dashed=True))
         elif resource.has_growth:
             lines.append(LineStyle(tr("Trend"), ColorRole.MAIN, dashed=True))
+        else:
+            lines.append(LineStyle(tr("Today's use"), ColorRole.LIMIT, dashed=True))
         if self.option is not None:
             lines.append(LineStyle(tr("With the option"), ColorRole.THIRD, dashed=self._has_option_line))
         caption = self._caption
@@ -201,6 +203,8 @@ class CapacityChart(PaintedChart):
             return
         self._paint_axes(painter, resource.today)
         painter.setClipRect(plot.adjusted(-5, 0, 5, 1))
+        if not resource.has_growth:
+            self._paint_level(painter, resource)
         self._paint_use(painter, resource)
         if self.option is not None and self._has_option_line:
             self._paint_line(painter, self.option, ColorRole.THIRD)
@@ -307,11 +311,25 @@ class CapacityChart(PaintedChart):
         plot = self._plot
         if self.hasFocus() and self.current is not None:
             painter.fillRect(self.place_of(self.current), colors().accent)
-        if not resource.has_growth:
-            painter.setPen(colors().muted)
-            hint = tr("There is too little history for a trend. Change the question to enter a growth.")
-            ahead = QRectF(QPointF(self._x(resource.today) + 12, plot.center().y()), plot.bottomRight())
-            painter.drawText(ahead, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, hint)
+        if resource.has_growth:
+            return
+        # The hint goes into the widest gap between the lines.
+        drawn = [resource] if self.option is None else [resource, self.option]
+        levels = [amount for curve in drawn for amount in (curve.used, curve.limit)]
+        heights = sorted((plot.top(), plot.bottom(), *(max(plot.top(), self._y(level)) for level in levels)))
+        top, bottom = max(pairwise(heights), key=lambda gap: gap[1] - gap[0])
+        ahead = QRectF(QPointF(self._x(resource.today) + 12, top), QPointF(plot.right(), bottom))
+        painter.setPen(colors().muted)
+        hint = tr("There is too little history for a trend. Change the question to enter a growth.")
+        painter.drawText(ahead, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, hint)
+
+    def _paint_level(self, painter: QPainter, resource: CapacityResource) -> None:
+        """Without a trend, show how today's use compares with the limit. It's gray, because it's no forecast."""
+        today = self._points([(resource.today, resource.used)])[0]
+        level = QRectF(today, self._plot.bottomRight())
+        painter.fillRect(level, fill_color(ColorRole.LIMIT))
+        painter.setPen(_pen(ColorRole.LIMIT, is_dashed=True))
+        painter.drawLine(level.topLeft(), level.topRight())
 
 
 def has_same_use(before: CapacityResource, after: CapacityResource) -> bool:

@@ -76,7 +76,7 @@ class ChartPanel(Panel):
     def show_report(self, report: CapacityReport, answer: Brief, option: CapacityOption | None) -> None:
         """Show the dates on the buttons, and what the selected one stands for, with an option drawn in."""
         for card in report.cards:
-            _label(self.buttons[card.key], f"{card.title}: {card.answer}", card.rating, card.detail)
+            _label(self.buttons[card.key], f"{card.title}: {_short_answer(card)}", card.rating, card.detail)
         self._label_details(answer)
         if not self._is_key_chosen:
             self._key = min(report.cards, key=_urgency).key
@@ -134,6 +134,19 @@ def _label(button: QPushButton, text: str, rating: Rating, explanation: str) -> 
     button.setIcon(icon(TONE_ICONS[rating], rating) if rating.is_trouble else QIcon())
     button.setToolTip(explanation)
     button.setAccessibleDescription(explanation)
+
+
+def _short_answer(card: CapacityCard) -> str:
+    """Return the date. Without one, say how much is used, if that is known."""
+    resource = card.resource
+    if resource is None or not (resource.is_use_known and resource.is_limit_known):
+        return card.answer
+    if resource.runway.is_over:
+        return marked(tr("full") if resource.is_stored else tr("none to spare"), resource.is_assumed)
+    if resource.runway.is_known:
+        return card.answer
+    template = "{share} used" if resource.is_stored or resource.kind == "cpu" else "{share} of limit"
+    return marked(tr(template, share=f"{100 * resource.share:.0f} %"), resource.is_assumed)
 
 
 def _urgency(card: CapacityCard) -> tuple[bool, float]:

@@ -71,7 +71,8 @@ class OptionsPanel(Panel):
         option = self.option
         self._fill(why_unchangeable)
         waiting = self._waiting_text(applying)
-        self.note.setText(waiting if waiting or option is None else self._note_of(option))
+        note = "" if option is None else self._note_of(option)
+        self.note.setText(f"{waiting} {note}".strip())
         self.cancel.setVisible(answers.is_busy or bool(applying))
         self.again.setVisible(bool(answers.stopped) and not applying)
         self.remove.setVisible(option is not None and option.wish in answers.wishes)
@@ -130,7 +131,7 @@ class OptionsPanel(Panel):
             parts.append(tr("Range: {span}.", span=span))
         in_answer = [] if report is None else [remark.text for remark in report.answer.remarks]
         parts += [note for note in option.notes if note not in in_answer]
-        if option.wish is None:
+        if option.wish is None and not option.notes:
             parts.append(tr("Select an option to see it in the chart."))
         return " ".join(filter(None, parts))
 

@@ -5,9 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from PySide6.QtCore import QSize, Signal
-from PySide6.QtGui import QColor, QResizeEvent
-from PySide6.QtWidgets import QHeaderView, QPushButton, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QSize, Signal
+from PySide6.QtGui import QColor, QPalette, QResizeEvent
+from PySide6.QtWidgets import (
+    QHeaderView,
+    QPushButton,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QTreeWidget,
+    QTreeWidgetItem,
+    QWidget,
+)
 
 from hvgui.cluster.results.capacity import LimitedBy, VmRoom
 from hvgui.cluster.values.marks import marked
@@ -49,6 +57,14 @@ QTreeView::item:selected:active {{ background: {selected}; }}
 """
 
 
+class _KeepsColors(QStyledItemDelegate):
+    """Lets a red date stay red in the selected row."""
+
+    def initStyleOption(self, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex) -> None:
+        super().initStyleOption(option, index)
+        option.palette.setBrush(QPalette.ColorRole.HighlightedText, option.palette.text())
+
+
 class OptionsTable(QTreeWidget):
     """The options, a row each. A row is updated in place, so that a link keeps the focus when a night arrives."""
 
@@ -64,6 +80,7 @@ class OptionsTable(QTreeWidget):
         self.setHeaderLabels([*map(tr, OPTION_HEADINGS), ""])
         for heading, explanation in _EXPLANATIONS.items():
             self.headerItem().setToolTip(OPTION_HEADINGS.index(heading), tr(explanation))
+        self.setItemDelegate(_KeepsColors(self))
         self.setRootIsDecorated(False)
         self.setAllColumnsShowFocus(True)
         self.header().setStretchLastSection(False)
@@ -113,6 +130,9 @@ class OptionsTable(QTreeWidget):
         texts = list(option.cells)
         inks = [scheme.text] * len(texts)
         room = option.room
+        item.setToolTip(_ROOM_COLUMN, "")
+        if option.is_untried:
+            texts[_DATE_COLUMN] = pending_text
         if room is not None and room.is_known and not option.refused:
             texts[_ROOM_COLUMN] = _room_text(room)
             item.setToolTip(_ROOM_COLUMN, "\n".join((*room.obstacles, room.why)))
@@ -178,6 +198,8 @@ def _room_text(room: VmRoom) -> str:
 def _why_not_tried(option: CapacityOption) -> str:
     if option.wish is None:
         return tr("This is the cluster as it is.")
+    if option.is_untried:
+        return tr("This option hasn't been calculated yet.")
     if option.refused or option.stages:
         return option.refused
     return " ".join((tr("It can only be calculated."), *option.notes[:1]))

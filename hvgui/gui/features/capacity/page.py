@@ -63,6 +63,9 @@ class CapacityPage(QWidget):
         self.brief = Brief("")
         """What the band shows."""
         self._caveat = ""
+        self._answer = Brief("")
+        self._answered: tuple[CapacityReport | None, str] = (None, "")
+        """The report and the caveat from which `_answer` was made."""
         self.scroll_area = ScrollArea(self)
         self._banner_timer = timer("fit the answer of capacity", self, self._fit_banner, 0)
 
@@ -120,11 +123,18 @@ class CapacityPage(QWidget):
             self.refresh()
 
     def _show_report(self, report: CapacityReport) -> None:
-        self.brief = page_answer(report, self._caveat, takes_readings=is_simulated())
+        self.brief = self._answer_to(report)
         self.chart_panel.show_report(report, self.brief, self.options.option)
         lacks_history = any(reason.code == TOO_LITTLE_HISTORY for reason in report.answer.reasons)
         takes_readings = self._bridge.cluster.readings.own is not None and is_simulated()
         self.chart_panel.add_readings.setVisible(lacks_history and takes_readings)
+
+    def _answer_to(self, report: CapacityReport) -> Brief:
+        """Every night and every selection refreshes the page, and the answer goes through all volumes."""
+        if self._answered[0] is not report or self._answered[1] != self._caveat:
+            self._answered = (report, self._caveat)
+            self._answer = page_answer(report, self._caveat, takes_readings=is_simulated())
+        return self._answer
 
     def _set_tab_order(self) -> None:
         panel = self.chart_panel

@@ -67,9 +67,11 @@ def _sentences(report: CapacityReport, whole: Brief) -> tuple[str, ...]:
     nearest = _nearest(report)
     if nearest is not None and nearest.is_stored and nearest.runway.rating(report.question.months) is Rating.BAD:
         return (full_text(nearest, nearest.runway.text), verdict.sentence, *_growth_sentences(report))
-    if verdict.rating is whole.rating:
-        return (verdict.title, verdict.sentence, *_growth_sentences(report))
-    return sentences
+    if verdict.rating is not whole.rating:
+        return sentences
+    # The other verdicts begin their sentence with what a headline would say.
+    title = (verdict.title,) if verdict.value is VerdictValue.AT_A_PRICE else ()
+    return (*title, *sentences_of(verdict.sentence), *_growth_sentences(report))
 
 
 def _growth_sentences(report: CapacityReport) -> Iterator[str]:
@@ -131,7 +133,7 @@ def _date_figures(report: CapacityReport) -> Iterator[Figure]:
     elif nearest.is_stored:
         label = tr("{name} is full" if runway.is_over else "{name} will be full", name=name_in_sentence(nearest))
     else:
-        label = tr("out of {name}", name=name_in_sentence(nearest))
+        label = tr("no {name} to spare", name=name_in_sentence(nearest))
     yield Figure(marked(runway.text, nearest.is_assumed), label)
 
 

@@ -65,4 +65,4 @@ def test_no_question_makes_the_answer_better_than_the_report(sample: str) -> Non
         if report.verdict is None or report.verdict.value is not VerdictValue.YES:
             assert "Until then" not in brief.outcome
         if not report.runway.is_known:
-            assert not any(figure.label.startswith("out of") for figure in brief.figures)
+            assert not any(figure.label.endswith("to spare") for figure in brief.figures)
