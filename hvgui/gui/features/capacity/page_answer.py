@@ -92,7 +92,9 @@ def _plain_limit(report: CapacityReport) -> CapacityResource | None:
     if not all(resource.runway.is_known for resource in report.resources if resource.kind != "volume"):
         return None
     first = _nearest(report)
-    if first is None or first.is_stored or first.is_assumed or first.runway.until is None or first.runway.is_over:
+    if first is None or first.is_stored or first.is_assumed:
+        return None
+    if first.runway.until is None or first.runway.is_over:
         return None
     return first
 
