@@ -103,7 +103,9 @@ class Chart(QWidget):
 
     def summary(self) -> tuple[str, Drawing]:
         """Return what a small graph shows of it: the latest value of its first line, and the contents."""
-        drawing = self._drawing or Drawing((EMPTY_LINE,), 0.0, 1.0)
+        drawing = self._drawing
+        if drawing is None or not drawing.lines:
+            return "", Drawing((EMPTY_LINE,), 0.0, 1.0)
         return self._figures(drawing, None)[0] or "", drawing
 
     def put_beside(self, widget: QWidget) -> None:

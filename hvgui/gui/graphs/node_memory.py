@@ -199,6 +199,8 @@ class StackChart(LiveChart):
     def summary(self) -> tuple[str, Drawing]:
         """Return the memory of all VMs together."""
         _, drawing = super().summary()
+        if not self.curves:
+            return "", drawing
         times = drawing.lines[0][0]
         total = np.nansum([curve.measured[1] for curve in self.curves], axis=0)
         figure = format_bytes(float(total[-1])) if len(times) else ""
