@@ -123,6 +123,7 @@ _BUTTONS = {
         "Save report as...",
         "Automatic balancing...",
         "Try in the lab...",
+        "More...",
     ),
 }
 """Buttons of dialogs that have no command."""
