@@ -59,6 +59,13 @@ def line_color(role: ColorRole) -> QColor:
     return QColor(_LIGHT_AND_DARK[role][colors().is_dark])
 
 
+def grid_color() -> QColor:
+    """Return the color of the lines behind a graph."""
+    color = QColor(colors().border)
+    color.setAlpha(150)
+    return color
+
+
 def band_color(role: ColorRole, *, strong: bool = True, wide: bool = False) -> QColor:
     """Return the translucent color of an area. Every other pass and large areas are paler."""
     color = line_color(role)

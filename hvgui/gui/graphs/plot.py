@@ -17,14 +17,14 @@ from PySide6.QtWidgets import QFrame, QGraphicsPathItem, QGraphicsRectItem, QGri
 
 from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.axes import Clock, Quantity, Ruler, Ticks
-from hvgui.gui.graphs.colors import ColorRole, band_color, fill_color, line_color, stack_color
+from hvgui.gui.graphs.colors import ColorRole, band_color, fill_color, grid_color, line_color, stack_color
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import colors
 
 _BELOW_ZERO = 0.02
 """Space below zero as a share of the top, so that a line at zero is visible."""
-_LINE_WIDTH = 1.6
+LINE_WIDTH = 1.6
 _MAX_WIDE_POINTS = 400
 """A line with more points is one pixel wide. It would be a smear otherwise, and Qt draws thin lines far faster."""
 _MIN_BAND_PIXELS = 3.0
@@ -76,7 +76,7 @@ class Plot:
     def restyle(self, lines: tuple[LineStyle, ...]) -> None:
         """Replace all lines by empty ones with these styles."""
         self._styles = lines
-        self._widths = [_LINE_WIDTH] * len(lines)
+        self._widths = [LINE_WIDTH] * len(lines)
         while len(self._curves) > len(lines):
             self._box.removeItem(self._curves.pop())
         for curve in self._curves:
@@ -115,9 +115,7 @@ class Plot:
         """Use the colors of the current scheme."""
         scheme = colors()
         self._view.setBackground(ground_color(self.widget))
-        grid = QColor(scheme.border)
-        grid.setAlpha(150)
-        self._grid.setPen(cosmetic_pen(grid))
+        self._grid.setPen(cosmetic_pen(grid_color()))
         for number in range(len(self._styles)):
             self._dress_line(number)
         self._cursor.setPen(cosmetic_pen(scheme.muted))
@@ -162,7 +160,7 @@ class Plot:
 
     def show_line(self, number: int, line: Line) -> None:
         """Set the decimated points of a line. NaN interrupts it."""
-        width = _LINE_WIDTH if len(line[0]) <= _MAX_WIDE_POINTS else 1.0
+        width = LINE_WIDTH if len(line[0]) <= _MAX_WIDE_POINTS else 1.0
         if width != self._widths[number]:
             self._widths[number] = width
             self._dress_line(number)

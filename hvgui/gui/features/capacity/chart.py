@@ -17,9 +17,9 @@ from hvgui.cluster.values.marks import marked
 from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.graphs.axes import Quantity, scale_for
-from hvgui.gui.graphs.colors import ColorRole, fill_color, line_color
+from hvgui.gui.graphs.colors import ColorRole, fill_color, grid_color, line_color
 from hvgui.gui.graphs.legend import Legend
-from hvgui.gui.graphs.plot import LineStyle
+from hvgui.gui.graphs.plot import LINE_WIDTH, LineStyle
 from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -219,7 +219,7 @@ class CapacityChart(PaintedChart):
         for value, label in self._ticks:
             y = self._y(value)
             line = metrics.height()
-            painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1), scheme.border)
+            painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1), grid_color())
             write(painter, QRectF(0, y - line / 2, plot.left() - 6, line), label, scheme.muted, is_right=True)
         painter.fillRect(QRectF(round(self._x(today)), plot.top(), 1, plot.height()), scheme.text)
         taken: list[QRectF] = []
@@ -368,7 +368,7 @@ def _padded(label: QRectF) -> QRectF:
 
 
 def _pen(role: ColorRole, *, is_dashed: bool) -> QPen:
-    return line_pen(line_color(role), 1.8, is_dashed=is_dashed)
+    return line_pen(line_color(role), LINE_WIDTH, is_dashed=is_dashed)
 
 
 def _dot(painter: QPainter, point: QPointF, role: ColorRole, radius: float) -> None:

@@ -58,11 +58,11 @@ def _without_advice_on_readings(answer: Brief) -> Brief:
 def _sentences(report: CapacityReport, whole: Brief) -> tuple[str, ...]:
     """Return the headline, and then the sentences of the quiet line."""
     if (first := _plain_limit(report)) is not None:
-        return tuple(_plain_sentences(report, first))
+        return (*_plain_sentences(report, first), *_why_no_room(report.room))
     sentences = sentences_of(whole.summary)
     verdict = report.verdict
     if verdict is None or verdict.value is VerdictValue.YES:
-        return sentences
+        return (*sentences, *_why_no_room(report.room))
     # Today's failure matters more than the dates, which the figure and the buttons have.
     nearest = _nearest(report)
     if nearest is not None and nearest.is_stored and nearest.runway.rating(report.question.months) is Rating.BAD:
@@ -72,6 +72,12 @@ def _sentences(report: CapacityReport, whole: Brief) -> tuple[str, ...]:
     # The other verdicts begin their sentence with what a headline would say.
     title = (verdict.title,) if verdict.value is VerdictValue.AT_A_PRICE else ()
     return (*title, *sentences_of(verdict.sentence), *_growth_sentences(report))
+
+
+def _why_no_room(room: VmRoom | None) -> Iterator[str]:
+    """An amber 0 beside an answer without trouble needs its reason."""
+    if room is not None and room.is_known and not room.vms and not room.obstacles:
+        yield marked(room.why, room.is_assumed)
 
 
 def _growth_sentences(report: CapacityReport) -> Iterator[str]:
@@ -94,9 +100,8 @@ def _plain_limit(report: CapacityReport) -> CapacityResource | None:
     first = _nearest(report)
     if first is None or first.is_stored or first.is_assumed:
         return None
-    if first.runway.until is None or first.runway.is_over:
-        return None
-    return first
+    has_coming_date = first.runway.until is not None and not first.runway.is_over
+    return first if has_coming_date else None
 
 
 def _plain_sentences(report: CapacityReport, first: CapacityResource) -> Iterator[str]:

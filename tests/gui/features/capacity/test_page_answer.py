@@ -9,9 +9,10 @@ import pytest
 
 from hvgui import Lab
 from hvgui.cluster.results.brief import Brief, Figure, sentences_of
-from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, SpareFor
+from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, NewVmSize, SpareFor
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
+from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.capacity.page_answer import page_answer
 from hvgui.lab.capacity.report import capacity_report
 
@@ -44,6 +45,13 @@ def test_amber_date_says_what_it_falls_short_of() -> None:
     brief = page_answer(_report("medium-business-3", CapacityQuestion(months=60)))
     assert brief.rating is Rating.WARNING
     assert brief.outcome.endswith("That is less than the 5 years that the cluster should last.")
+
+
+def test_room_for_no_vm_has_its_reason_beside_a_green_date() -> None:
+    report = _report("medium-business-3", CapacityQuestion(like=NewVmSize(4096 * GIB)))
+    brief = page_answer(report)
+    assert (brief.rating, brief.figures[1].value) == (Rating.GOOD, "0")
+    assert report.room.why and brief.outcome.endswith(report.room.why)
 
 
 def test_volume_that_is_nearly_full_leads_and_the_failure_follows() -> None:
