@@ -70,6 +70,8 @@ class RequestDialog(JobDialog[RequestJob]):
     def _share_height(self) -> None:
         """Without a graph, a picture that can grow gets all the room, and any other stays at the top."""
         has_graph = self.graph.view is not None
+        if has_graph and self.content_height is not None:
+            self.content_height.use_full_size()
         self._column.setStretchFactor(self.graph, int(has_graph))
         self._column.setStretch(self._column.count() - 1, int(not has_graph and not self._picture_stretch))
 

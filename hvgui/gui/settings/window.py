@@ -6,8 +6,8 @@ from collections.abc import Generator, Iterator, Sequence
 from concurrent.futures import Future
 from typing import Any, cast
 
-from PySide6.QtCore import QEvent, QObject, Qt
-from PySide6.QtGui import QGuiApplication, QPalette
+from PySide6.QtCore import QEvent, QObject, QSize, Qt
+from PySide6.QtGui import QGuiApplication, QPalette, QShowEvent
 from PySide6.QtWidgets import QCheckBox, QFrame, QScrollArea, QSizePolicy, QStackedWidget, QWidget
 
 from hvgui.cluster.records.sources import Input
@@ -32,6 +32,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.content_height import ContentHeight
 from hvgui.gui.widgets.controls import Label, hbox, vbox, with_name
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.forecast_panel import ForecastPanel
@@ -49,6 +50,8 @@ from hvgui.requests.vms.lifecycle import StartVm
 _RECORDS_PER_STEP = 50
 _STEPS_PER_SLICE = 8
 _ANSWER_LINES = 4
+_FEW_PAGES = 9
+"""Up to this number, the window is as tall as its pages. A longer list fills the usual height anyway."""
 _SCREEN_SHARE = 0.78
 """On a tall screen, the window has this share of the height, so that fewer pages scroll."""
 
@@ -75,6 +78,7 @@ class SettingsWindow(SecondaryWindow):
         self._unanswered: dict[Future[Receipt], str] = {}
         self._refusals: dict[str, str] = {}
         """Why the lab has refused the changes of a page after Save."""
+        self._content_height: ContentHeight | None = None
         self.rows = RowList(self)
         self.stack = QStackedWidget(self)
         self.answer = ForecastPanel(context, self, max_lines=_ANSWER_LINES)
@@ -118,9 +122,15 @@ class SettingsWindow(SecondaryWindow):
         right = vbox((self.stack, 1), self.answer, margins=0, spacing=0)
         sides = hbox(self.rows, line, (right, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), self.buttons, margins=0, spacing=0))
-        size = SIZE * text_scale(self)
-        self.resize(size.width(), max(size.height(), round(_SCREEN_SHARE * self.screen().availableSize().height())))
+        if len(self.listed) <= _FEW_PAGES:
+            self._content_height = ContentHeight(self, self._full_size)
+        else:
+            self.resize(self._full_size())
         shrink_to_screen(self)
+
+    def _full_size(self) -> QSize:
+        size = SIZE * text_scale(self)
+        return size.expandedTo(QSize(0, round(_SCREEN_SHARE * self.screen().availableSize().height())))
 
     def _connect(self) -> None:
         context = self._context
@@ -189,6 +199,16 @@ class SettingsWindow(SecondaryWindow):
         self.pages[page_id].refresh()
         self._update_summaries()
         self.review.recheck()
+        self._fit_page()
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Make room for the first page."""
+        super().showEvent(event)
+        self._fit_page()
+
+    def _fit_page(self) -> None:
+        if self._content_height is not None:
+            self._content_height.follow()
 
     # The list
 

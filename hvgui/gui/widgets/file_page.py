@@ -67,6 +67,7 @@ class FilePage(AnswerPage):
 
     form_width = 400
     opening_size = SMALL_SIZE
+    fits_contents = True
 
     def __init__(
         self, title: str, name: str, rows: Sequence[QWidget], *, verb: str, about: str, picture: QWidget | None = None

@@ -26,6 +26,8 @@ class AnswerPage(FormPage):
 
     form_width = FORM_WIDTH
     opening_size = SIZE
+    fits_contents = False
+    """See `GraphDialog`."""
 
     def __init__(self, title: str, name: str, rows: Sequence[QWidget] = (), picture: QWidget | None = None) -> None:
         super().__init__(title, name, rows)
@@ -53,6 +55,7 @@ class FormDialog(GraphDialog):
     def __init__(self, page: AnswerPage, parent: QWidget | None, header: QWidget | None = None) -> None:
         """`header` stays above the form, for example to choose among several pages."""
         super().__init__(parent, page, None, page.form_width, answer=page.answer)
+        self.fits_contents = page.fits_contents
         self.buttons = BottomRow(self, only_close=not page.next_text)
         if page.next_text:
             self.buttons.main.clicked.connect(self.accept)

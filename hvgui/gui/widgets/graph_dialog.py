@@ -15,6 +15,7 @@ from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.answer_view import AnswerView
+from hvgui.gui.widgets.content_height import ContentHeight
 from hvgui.gui.widgets.controls import ScrollArea, hbox, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
 from hvgui.gui.widgets.forms.form_page import scrolled
@@ -46,6 +47,8 @@ class GraphDialog(SecondaryWindow):
     """
 
     min_opening_width = 0
+    fits_contents = False
+    """Whether it's only as tall as its form and its picture need. `opening_size` is then the most that it takes."""
 
     def __init__(
         self,
@@ -61,6 +64,7 @@ class GraphDialog(SecondaryWindow):
         self.setWindowTitle(page.title)
         self.page = page
         self._form_width = form_width
+        self.content_height: ContentHeight | None = None
         self._is_filled_in = False
         """Whether it was drawn in one of the last turns, so that the turn that shows it needn't."""
         self._redraw_timer = DeferredCall("redraw graph dialog", self, self._redraw_if_seen, _REDRAW_MS)
@@ -85,7 +89,10 @@ class GraphDialog(SecondaryWindow):
             left_side.insertWidget(0, header)
         sides = hbox(left_side, (self._right_side, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), buttons, margins=0, spacing=0))
-        self.resize(self.opening_size)
+        if self.fits_contents:
+            self.content_height = ContentHeight(self, lambda: self.opening_size)
+        else:
+            self.resize(self.opening_size)
         shrink_to_screen(self)
 
     def adopt(self, page: Page, answer: AnswerView) -> None:
@@ -139,7 +146,7 @@ class GraphDialog(SecondaryWindow):
         if event.type() is QEvent.Type.FontChange and self.isVisible():
             self.form_area.setFixedWidth(self.min_form_width)
             self.answer.keep_steady()
-            grow_on_screen(self, self.opening_size)
+            grow_on_screen(self, QSize(self.opening_size.width(), 0) if self.fits_contents else self.opening_size)
 
     # Drawing
 
@@ -198,6 +205,8 @@ class GraphDialog(SecondaryWindow):
             self.redraw_soon()
         else:
             self.redraw()
+        if self.content_height is not None:
+            self.content_height.follow()
 
     def reject(self) -> None:
         """Close the dialog, unless the page has to complete something first."""

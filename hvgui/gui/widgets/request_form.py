@@ -21,6 +21,8 @@ from hvgui.gui.widgets.request_review import RequestReview, Requests
 class RequestForm(GraphDialog):
     """A dialog with fields at the left, and their answer at the right. It closes when it sends its requests."""
 
+    fits_contents = True
+
     def __init__(
         self,
         context: CommandContext,

@@ -1,4 +1,4 @@
-"""Every dialog that a command opens is of one of three kinds, fits a laptop's screen, and works without a mouse."""
+"""Every dialog that a command opens is of one of three kinds, fits a laptop's screen, is filled, and needs no mouse."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QDialog, QFileDialog
 from pytestqt.qtbot import QtBot
 from shiboken6 import isValid
 
+from blank_room import blank_height
 from cut_text import cut_texts
 from every_dialog import dialogs_of, missed_by_tab
 from followed_window import FollowedWindow
@@ -18,6 +19,8 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.compare_window import CompareWindow
+from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.style.screen_fit import ScrolledWindow
@@ -30,12 +33,29 @@ _KINDS = (GraphDialog, SettingsWindow, QuestionDialog)
 _NOT_OUR_DIALOGS = (QFileDialog, GuideWindow)
 """The system draws the first. The second is a manual that stays open beside the work."""
 _SHARES = 3
+_MAX_BLANK_HEIGHT = 250
+_KEEP_THEIR_SIZE = (CompareWindow, ConfirmStep)
+"""The first is as large as its largest comparison. The second keeps room for its forecast, so that no button moves."""
+
+
+def _assert_filled(qtbot: QtBot, dialog: QDialog) -> None:
+    """Look across the dialog, and at its answer alone. A worker may still have to deliver the picture."""
+    parts = [dialog, dialog.answer] if isinstance(dialog, GraphDialog) else [dialog]
+
+    def is_filled() -> None:
+        tallest = max(map(blank_height, parts))
+        assert tallest <= _MAX_BLANK_HEIGHT, f"{dialog.windowTitle()} has {tallest} blank points: see fits_contents"
+
+    if max(map(blank_height, parts)) > _MAX_BLANK_HEIGHT:
+        qtbot.waitUntil(is_filled)
 
 
 def _faults_of(qtbot: QtBot, dialog: QDialog) -> Iterator[str]:
     if not isinstance(dialog, _KINDS):
         yield f"{type(dialog).__name__} is none of the three kinds"
     assert_on_screen(dialog, LAPTOP)
+    if not isinstance(dialog, _KEEP_THEIR_SIZE):
+        _assert_filled(qtbot, dialog)
     if dialog.findChild(ScrolledWindow) is not None:
         yield "it only fits the screen by scrolling"
     if isinstance(dialog, GraphDialog) and not dialog.verdict.words.text().strip():

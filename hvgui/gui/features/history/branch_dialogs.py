@@ -80,6 +80,7 @@ class BranchesDialog(FormDialog):
         page = AnswerPage(tr("Branches"), "branches", (Explanation(tr(about)),), picture)
         page.form_width = 260
         page.opening_size = QSize(1080, 600)
+        page.fits_contents = True
         super().__init__(page, context.parent)
         self._past = past
         self._shown: Timeline | None = None

@@ -124,6 +124,7 @@ class ReadingsPage(AnswerPage):
 
     form_width = 240
     opening_size = WIDE_SIZE
+    fits_contents = True
 
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
         picture = QWidget()

@@ -49,6 +49,7 @@ class StepsWindow(FormDialog):
         rows = (Label(tr("What was sent"), role="section"), self.commands)
         page = AnswerPage(tr("Steps carried out"), "steps carried out", rows, self.list)
         page.opening_size = WIDE_SIZE
+        page.fits_contents = True
         self.powershell = CopyPowerShellButton()
         page.own_buttons.append(self.powershell)
         super().__init__(page, context.parent)

@@ -39,6 +39,7 @@ class ProblemReportDialog(FormDialog):
         contents = tr("The report has the errors, the versions, the last events of the lab and the end of the log.")
         page = AnswerPage(tr("Problem report"), "fault report", (Explanation(contents),), self._text)
         page.form_width = 260
+        page.fits_contents = True
         page.answer.show_sentence(heading, Rating.IN_PROGRESS)
         super().__init__(page, parent)
         self.setObjectName("fault report")

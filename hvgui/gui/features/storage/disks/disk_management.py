@@ -43,7 +43,7 @@ from hvgui.gui.widgets.controls import (
     push_button,
     vbox,
 )
-from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
+from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.gui.widgets.question import confirmation
@@ -74,7 +74,7 @@ class DiskManagement(FormDialog):
         title = tr("Disk Management in {vm}", vm=context.cluster.vms[vm].name)
         page = AnswerPage(title, "disk management", (), picture)
         page.form_width = 260
-        page.opening_size = WIDE_SIZE
+        page.fits_contents = True
         super().__init__(page, context.parent)
         self.setObjectName("disk management")
         self.vm = vm
@@ -112,7 +112,7 @@ class DiskManagement(FormDialog):
                 tr("The real guest wasn't read. Only new disks have volumes here, and their drive letters are assumed.")
             )
         self.page.add_rows((self._selection, self._actions, remark))
-        picture.setLayout(vbox((PictureArea(self.bars), 3), self._heading, (self.volumes, 2), margins=0, spacing=10))
+        picture.setLayout(vbox((PictureArea(self.bars), 1), self._heading, (self.volumes, 1), margins=0, spacing=10))
 
     # Display
 

@@ -30,7 +30,7 @@ from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Gap, Label, vbox
+from hvgui.gui.widgets.controls import Gap, Label, heading_for, vbox
 from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.requests.core.request import node_name
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
@@ -49,9 +49,15 @@ def dialog_of_job(job: NewVmJob, context: CommandContext) -> Steps:
     yield form
     yield from form.build()
     yield None
-    picture = NewVmPicture(job)
+    picture = NewVmPicture(job, form.targets)
     yield picture
-    return RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)
+    return NewVmDialog(job, form, picture, picture.draw, _FORM_WIDTH, picture_stretch=1)
+
+
+class NewVmDialog(RequestDialog):
+    """Only a fixed disk has a graph, so it's usually lower than other jobs."""
+
+    fits_contents = True
 
 
 class NewVmJob(RequestJob):
@@ -219,18 +225,28 @@ class NewVmJob(RequestJob):
 
 
 class NewVmPicture(QWidget):
-    """What remains on the node and on the volume."""
+    """The nodes to select from, and what remains on that node and on the volume."""
 
-    def __init__(self, job: NewVmJob) -> None:
+    def __init__(self, job: NewVmJob, targets: QWidget) -> None:
         super().__init__()
         self._job = job
         self.memory_bar = CapacityBar("memory room")
         self._space_title = Label(role="section")
         self.space_bar = SpaceBar(bar_lines=2.2)
-        self.setLayout(vbox(self.memory_bar, Gap(12), self._space_title, self.space_bar, margins=0, spacing=4))
+        self._targets = QWidget()
+        heading = heading_for(targets, tr("Node, best first"))
+        self._targets.setLayout(vbox(heading, (targets, 1), Gap(8), margins=0, spacing=4))
+        bars = (self.memory_bar, Gap(12), self._space_title, self.space_bar)
+        self._column = vbox((self._targets, 1), *bars, margins=0, spacing=4)
+        self._column.addStretch(0)
+        self.setLayout(self._column)
 
     def draw(self) -> None:
         """Show the job as it is now."""
+        is_drafting = self._job.phase is JobPhase.DRAFTING
+        self._targets.setVisible(is_drafting)
+        # The list takes the remaining height. Without it, the bars stay at the top.
+        self._column.setStretch(self._column.count() - 1, int(not is_drafting))
         vm = self._job.vm
         if vm is not None and vm.owner in self._job.cluster.nodes:
             self._draw_memory(vm)
@@ -238,7 +254,7 @@ class NewVmPicture(QWidget):
         has_bar = place is not None and (place.is_booked or not place.is_local) and place.exists_in(self._job.cluster)
         self._space_title.setVisible(has_bar)
         self.space_bar.setVisible(has_bar)
-        self.space_bar.set_tall(not self._job.views())
+        self.space_bar.set_tall(not self._job.views() and not is_drafting)
         if vm is not None and place is not None and has_bar:
             self._draw_space(place)
 

@@ -29,7 +29,6 @@ from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.space.folder_field import FolderField, own_folder_tip
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, text
 from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
@@ -80,6 +79,7 @@ class NewVmForm(JobForm):
         yield from self._make_fields(self.cluster)
         yield
         self.targets = TargetList()
+        """It stands in the picture, above the memory of the selected node."""
         rare_fields = (self.system, self.generation, self.is_fixed, self.disc, self.network, self.then_start)
         self.more = Section(tr("More options"), "new vm more", rare_fields)
         rows = (
@@ -89,8 +89,6 @@ class NewVmForm(JobForm):
             FieldRow(self.disk, self.vcpus),
             self.place,
             self.folder,
-            Label(tr("Node, best first"), role="section"),
-            self.targets,
             self.more,
         )
         self.add_fields(rows)

@@ -46,6 +46,8 @@ def dialog_of_job(job: ExpandDiskJob, context: CommandContext, slot: Slot | None
 class ExpandDiskDialog(RequestDialog):
     """Its picture is the disk as the guest sees it. What it gains is dashed until it's written."""
 
+    fits_contents = True
+
     def __init__(self, job: ExpandDiskJob, form: ExpandDiskForm) -> None:
         self.guest_disk = DiskBars()
         super().__init__(job, form, self.guest_disk, self._draw_disk)
