@@ -253,7 +253,7 @@ def _has_running_job(context: CommandContext) -> bool:
         return False
     selected = set(context.refs)
     for task in context.cluster.tasks.values():
-        is_selected = Ref(Kind.TASK, task.id) in selected or (task.vm is not None and vm_ref(task.vm) in selected)
+        is_selected = Ref(Kind.TASK, task.id) in selected or vm_ref(task.vm) in selected
         if is_selected and (task.kind in JOB_TASK_KINDS or cancellation_of(task) is not None):
             return True
     return False
