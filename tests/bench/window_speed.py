@@ -302,7 +302,7 @@ def tree(sample: str) -> None:
         app.wait(1.0)
         line, vms = panes.inventory.line, set(panes.cluster_view.cluster.vms)
         timed(app, "all VMs shown", lambda: panes.reveal(Ref(Kind.SERVICES)))
-        timed(app, "sorted by CPU", lambda: panes.details.tables["vms"].sortByColumn(3, Qt.SortOrder.DescendingOrder))
+        timed(app, "sorted by CPU", lambda: panes.details.tables["vms"].sortByColumn(4, Qt.SortOrder.DescendingOrder))
         timed(app, "filter, one letter", lambda: line.setText("1"))
         timed(app, "filter, three letters", lambda: line.setText("175"))
         timed(app, "filter emptied", lambda: line.setText(""))

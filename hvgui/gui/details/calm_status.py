@@ -2,23 +2,21 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from itertools import islice
 
 from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.switches import vms_without_network
 from hvgui.gui.details.failure_forecast import FailureForecast
-from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.details.list_counts import MEMBER_COUNTS, VM_GROUPS, members_of
 from hvgui.gui.details.outage_repairs import node_troubles
-from hvgui.gui.details.status import SHOW_OBJECT, Status, StatusAction, calm, joined, sentence
+from hvgui.gui.details.status import NOTHING_TO_SAY, SHOW_OBJECT, Status, StatusAction, calm, joined, sentence
 from hvgui.gui.details.volume_status import VolumeStatus
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.following import is_unanswered
@@ -27,19 +25,10 @@ from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.looks.look import Look
 from hvgui.gui.model.objects import Kind, Ref, link_ref, vm_ref
 from hvgui.gui.model.terms import is_simulated
-from hvgui.gui.model.tree_text import state_text, vms_tint
+from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.style.translate import counted, tr, vm_count_text
 from hvgui.requests.vms.lifecycle import ResumeVm, StartVm
 
-_VM_GROUPS = (Kind.SERVICES, Kind.FOLDER, Kind.SEARCH)
-_MEMBER_COUNTS = {
-    Kind.NODES: ("{count} node", "{count} nodes"),
-    Kind.PLACE: ("{count} node", "{count} nodes"),
-    Kind.VOLUMES: ("{count} volume", "{count} volumes"),
-    Kind.STORAGE: ("{count} LUN", "{count} LUNs"),
-    Kind.NETWORKS: ("{count} network", "{count} networks"),
-    Kind.SWITCHES: ("{count} virtual switch", "{count} virtual switches"),
-}
 _FAILED_STATES = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 _MAX_LISTED_TROUBLES = 12
 
@@ -89,11 +78,11 @@ class CalmStatus(QObject):
             return None
         if ref.kind in (Kind.VOLUME, Kind.LUN):
             return self._volume.of(ref)
-        if ref.kind in _VM_GROUPS:
+        if ref.kind in VM_GROUPS:
             if ref not in self._counted_vms:
                 self._counted_vms[ref] = _of_vms(self._view, ref)
             return self._counted_vms[ref]
-        if ref.kind in _MEMBER_COUNTS:
+        if ref.kind in MEMBER_COUNTS:
             return _of_group(self._view, ref)
         if ref.kind is Kind.EVENTS:
             return _of_events(self._view)
@@ -143,52 +132,26 @@ def _in_sentence(state: str) -> str:
     return state[:1].lower() + state[1:]
 
 
-def _tally(total_text: str, states: Iterable[str]) -> str:
-    """Return `80 virtual machines: 78 running, 2 off`, or `All 4 nodes are up`."""
-    counts = Counter(states).most_common()
-    if not counts:
-        return total_text
-    if len(counts) == 1:
-        state, count = counts[0]
-        return counted(
-            count, "{whole} is {state}", "All {whole} are {state}", whole=total_text, state=_in_sentence(state)
-        )
-    parts = [f"{count:,} {_in_sentence(state)}" for state, count in counts]
-    return f"{total_text}: {', '.join(parts)}"
-
-
 def _of_vms(view: ClusterView, ref: Ref) -> Status:
+    """Name the VMs that have failed or lack their network. The subtitle counts the others."""
     cluster = view.cluster
-    if ref.kind is Kind.SERVICES:
-        vms = list(cluster.vms.values())
-        tint = vms_tint(view)
-    else:
-        vms = [cluster.vms[vm] for vm in view.vms_in(ref) if vm in cluster.vms]
-        tint = vms_tint(view, ref)
-    text = ""
-    if cut_off := set(vms_without_network(cluster)).intersection(vm.id for vm in vms):
-        text = counted(len(cut_off), "{count} has no network.", "{count} have no network.")
-    tone = Ink.ACCENT if tint is Ink.MUTED else tint
-    return calm(_tally(vm_count_text(len(vms)), _states_of_vms(cluster, vms)), text, tone)
+    vms = cluster.vms.keys() if ref.kind is Kind.SERVICES else view.vms_in(ref)
+    refs = [member for member in _failed_or_cut_off_vms(view) if member.vm in vms]
+    troubled = _troubled({member: look_of(cluster, member) for member in refs})
+    if not troubled:
+        return NOTHING_TO_SAY
+    return _of_troubled(view, _attention_text(len(troubled), vm_count_text(len(vms))), troubled)
 
 
-def _states_of_vms(cluster: Cluster, vms: list[VirtualMachine]) -> list[str]:
-    """Return the state of each VM as text. Thousands of them are alike, so their text is built only once."""
-    nodes = cluster.nodes.values()
-    known_nodes = {node.id for node in nodes if node.isolated_since_ns is None and node.unanswered_since_ns is None}
-    alike: dict[VmState, list[VirtualMachine]] = {VmState.PAUSED: [], VmState.SAVED: [], VmState.RUNNING: []}
-    states = []
-    for vm in vms:
-        group = alike.get(vm.state)
-        has_own_text = vm.is_template or vm.is_failed or vm.is_replica or bool(vm.pending)
-        if group is None or has_own_text or vm.owner not in known_nodes:
-            states.append(vm_status(cluster, vm))
-        else:
-            group.append(vm)
-    for group in alike.values():
-        if group:
-            states += [vm_status(cluster, group[0])] * len(group)
-    return states
+def _failed_or_cut_off_vms(view: ClusterView) -> list[Ref]:
+    refs = [vm_ref(vm) for vm in vms_without_network(view.cluster)]
+    if any(view.states[state] for state in _FAILED_STATES):
+        refs += [vm_ref(vm.id) for vm in view.cluster.vms.values() if vm.state in _FAILED_STATES]
+    return refs
+
+
+def _attention_text(count: int, total_text: str) -> str:
+    return counted(count, "1 of {whole} needs attention", "{count} of {whole} need attention", whole=total_text)
 
 
 def _of_object(view: ClusterView, ref: Ref) -> Status:
@@ -206,16 +169,14 @@ def _state_words(ref: Ref, look: Look) -> str:
 
 
 def _of_group(view: ClusterView, ref: Ref) -> Status:
-    """Name the members that have trouble, the worst first, or else count them by their state."""
-    members = _members(view, ref)
-    total_text = counted(len(members), *_MEMBER_COUNTS[ref.kind])
+    """Name the members that have trouble, the worst first. The subtitle counts the others."""
+    members = members_of(view, ref)
+    total_text = counted(len(members), *MEMBER_COUNTS[ref.kind])
     looks = {member: look_of(view.cluster, member) for member in members}
     troubled = _troubled(looks)
     if not troubled:
-        return calm(_tally(total_text, (_state_words(member, look) for member, look in looks.items())))
-    singular = "1 of {whole} needs attention"
-    plural = "{count} of {whole} need attention"
-    status = _of_troubled(view, counted(len(troubled), singular, plural, whole=total_text), troubled)
+        return NOTHING_TO_SAY
+    status = _of_troubled(view, _attention_text(len(troubled), total_text), troubled)
     repairs = node_troubles(view.cluster, [member.node for member in troubled if member.kind is Kind.NODE]).actions
     return replace(status, actions=(*repairs, *status.actions))
 
@@ -239,12 +200,10 @@ def _of_troubled(view: ClusterView, title: str, troubled: dict[Ref, Rating]) -> 
 def _of_events(view: ClusterView) -> Status:
     """Name what is still failed or paused after an incident that is over, or that came before the lab."""
     cluster = view.cluster
-    refs = [vm_ref(vm) for vm in vms_without_network(cluster)]
-    if any(view.states[state] for state in _FAILED_STATES):
-        refs += [vm_ref(vm.id) for vm in cluster.vms.values() if vm.state in _FAILED_STATES]
-    refs += _members(view, Ref(Kind.NODES))
+    refs = _failed_or_cut_off_vms(view)
+    refs += members_of(view, Ref(Kind.NODES))
     for kind in (Kind.VOLUMES, Kind.STORAGE, Kind.NETWORKS):
-        refs += [member for member in _members(view, Ref(kind)) if look_of(cluster, member).rating is Rating.BAD]
+        refs += [member for member in members_of(view, Ref(kind)) if look_of(cluster, member).rating is Rating.BAD]
     refs += [link_ref(*key) for key, link in cluster.links.items() if not link.up]
     troubled = _troubled({ref: look_of(cluster, ref) for ref in refs})
     if not troubled:
@@ -253,9 +212,3 @@ def _of_events(view: ClusterView) -> Status:
     if len(troubled) == 1:
         return replace(status, title=status.findings[0].text.removesuffix("."), findings=())
     return status
-
-
-def _members(view: ClusterView, ref: Ref) -> list[Ref]:
-    """Return the objects of a group, which are the rows of the first table on its page."""
-    _, rows_of = PAGES[ref.kind].tables[0]
-    return list(rows_of(ref, view))

@@ -213,8 +213,6 @@ def _own_status(cluster_view: ClusterView, ref: Ref) -> Status | None:
             return status or _of_tasks(cluster_view, ref) or pool_status(cluster_view)
         case Kind.CLUSTER:
             return _silent_nodes(cluster_view.cluster) or pool_status(cluster_view)
-        case Kind.SERVICES:
-            return _of_tasks(cluster_view, ref)
         case Kind.VOLUME | Kind.LUN | Kind.SAN:
             return _of_storage(cluster_view.cluster, ref)
         case Kind.LINK:
@@ -570,10 +568,9 @@ def _of_paused_node(cluster: Cluster, node: Node) -> Status:
 
 
 def _of_tasks(cluster_view: ClusterView, ref: Ref) -> Status | None:
-    """Describe the tasks on a node or in the cluster. Several tasks take one line with their number."""
+    """Describe the tasks on a node. Several tasks take one line with their number."""
     cluster = cluster_view.cluster
-    tasks = cluster.tasks_on(ref.node) if ref.kind is Kind.NODE else cluster.tasks.values()
-    active = [task for task in tasks if not task.state.has_ended]
+    active = [task for task in cluster.tasks_on(ref.node) if not task.state.has_ended]
     if not active:
         return None
     if len(active) == 1 and active[0].vm in cluster.vms:

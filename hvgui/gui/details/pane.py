@@ -29,6 +29,7 @@ from hvgui.gui.model.objects import (
 from hvgui.gui.model.scheduling import importing, importing_in_parts
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.object_list import ObjectList
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.storage_columns import (
     DISK_TABLE,
@@ -401,7 +402,7 @@ class DetailsPane(QWidget):
     def _table(self, kind: TableKind) -> TableView:
         if kind.id not in self.tables:
             model = self._models[kind.id] = table_for(kind, self._cluster_view, self)
-            view = self.tables[kind.id] = TableView(model, self._tab_parent)
+            view = self.tables[kind.id] = ObjectList(model, self._tab_parent)
             self._forward_selection(view)
         return self.tables[kind.id]
 
@@ -558,7 +559,7 @@ class DetailsPane(QWidget):
             return
         current = self.tabs.currentWidget()
         with_panels = (self.overview, self.health, self.capacity, self.pool, self.volume, self.happened)
-        self._above_page.set_painted(is_painted=current in with_panels or isinstance(current, TableView))
+        self._above_page.set_painted(is_painted=current in with_panels or isinstance(current, TableView | DisksTab))
         if self._status_line is not None:
             self._status_line.stand_above_answer(current in (self.health, self.capacity))
         self._cluster_view.health.watch(self._health_depth())

@@ -22,6 +22,7 @@ from hvgui.cluster.rules.versions import releases_title
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, in_seconds
+from hvgui.gui.details.list_counts import counts_text
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_contents, place_tint, place_title
 from hvgui.gui.model.labels.following import last_known_text, silence_text
@@ -111,7 +112,7 @@ def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
     place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
     if place is None:
-        return StateLine(tr("In cluster {name}.", name=cluster.name))
+        return StateLine(counts_text(cluster_view, ref) or tr("In cluster {name}.", name=cluster.name))
     rest = tr("{title} with {contents}.", title=place_title(place), contents=place_contents(cluster, place))
     tint = place_tint(cluster, place)
     if tint is Ink.MUTED:
@@ -122,6 +123,8 @@ def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
 def _folder_or_search(cluster_view: ClusterView, ref: Ref) -> StateLine:
     """Describe how many VMs a folder contains, or what a saved search looks for."""
     vms = vm_count_text(len(cluster_view.vms_in(ref)))
+    if cluster_view.vms_in(ref):
+        vms = f"{vms} ({counts_text(cluster_view, ref)})"
     search = cluster_view.folders.searches.get(ref.number) if ref.kind is Kind.SEARCH else None
     if search is None:
         return StateLine(tr("Folder with {vms}.", vms=vms))

@@ -127,6 +127,10 @@ def calm(
     return Status(title, text, tone, actions=actions, findings=findings, is_calm=True)
 
 
+NOTHING_TO_SAY = calm("")
+"""The status of a list in which nothing is wrong. It hides the line."""
+
+
 def notes(*texts: str, rating: Rating = Rating.IN_PROGRESS) -> tuple[Remark, ...]:
     """Return a finding for each text that isn't empty."""
     return tuple(Remark(rating, text) for text in texts if text)

@@ -15,7 +15,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.cards.panels import ShareBar
 from hvgui.gui.details.calm_status import CalmStatus
 from hvgui.gui.details.current_status import status_of, with_offered_actions
-from hvgui.gui.details.status import SKIP, Status, StatusAction
+from hvgui.gui.details.status import NOTHING_TO_SAY, SKIP, Status, StatusAction
 from hvgui.gui.details.status_details import StatusDetails, enable_action
 from hvgui.gui.features.overview.top_line import VerdictLine
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
@@ -223,6 +223,9 @@ class StatusLine(QFrame):
         self.status = status
         self.need_changed.emit()
         self._show_actions(() if status is None else status.actions)
+        self.setHidden(status == NOTHING_TO_SAY)
+        if self.isHidden() and self.details is not None:
+            self.details.hide()
         self._content.setVisible(status is not None)
         self.verdicts.setVisible(status is None)
         if status is None:

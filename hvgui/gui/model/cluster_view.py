@@ -43,6 +43,7 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
 from hvgui.gui.model.terms import use_terms_for
+from hvgui.gui.model.vm_counts import VmCounts
 from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.lab.incidents.incident_log import IncidentLog, is_restarting
@@ -144,6 +145,9 @@ class ClusterView(QObject):
         self._seen = dict(self.cluster.vms)
         self.vm_revisions = dict.fromkeys(self.cluster.nodes, self.bridge.revision)
         """For each node, the bridge's revision at which one of its VMs has last come, changed or left."""
+        self.vm_devices_version = object()
+        """Replaced when a VM's disks or adapters change. A file that grows in a lab doesn't count."""
+        self.vm_counts = VmCounts(self.cluster)
         self.namesakes = namesakes_in(self.cluster)
         """The labels of the VMs that share a name."""
         self._has_new_names = False
@@ -225,6 +229,7 @@ class ClusterView(QObject):
         refresh.vms.intersection_update(self.cluster.vms)
         refresh.nodes.intersection_update(self.cluster.nodes)
         self._gathered.follow(refresh)
+        self.vm_counts.follow(refresh)
         if not refresh.replaced:
             # The progress of a real job comes with every reading, perhaps for hours.
             has_vms = bool(refresh.vms) and (self._has_vm_changed or self.bridge.following is None)
@@ -299,6 +304,7 @@ class ClusterView(QObject):
             self._forget_nodes(changes.removed_nodes)
 
     def _forget_vm(self, vm: VmId) -> None:
+        self.vm_devices_version = object()
         self._new.removed_vms.add(vm)
         self._new.vms.discard(vm)
         self._update_duplicates(self._seen.pop(vm, None), None)
@@ -396,7 +402,11 @@ class ClusterView(QObject):
         before = self._seen.get(vm.id)
         for node in (vm.owner, self._owners.get(vm.id, vm.owner)):
             self.vm_revisions[node] = self.bridge.revision
-        if self._has_only_new_usage(vm):
+        has_only_new_usage = self._has_only_new_usage(vm)
+        is_quiet_growth = has_only_new_usage and self.bridge.following is None
+        if not is_quiet_growth and (before is None or (before.disks, before.adapters) != (vm.disks, vm.adapters)):
+            self.vm_devices_version = object()
+        if has_only_new_usage:
             self._new.metrics = True
             return
         self._haystacks.pop(vm.id, None)

@@ -20,6 +20,9 @@ CHOICES = ("system", "light", "dark", "contrast")
 TEXT_PERCENTS = (100, 115, 130, 150, 175)
 """The sizes of text, relative to the system's."""
 
+LIST_MARGINS = (16, 0, 16, 12)
+"""Left, top, right and bottom of the card of a list. The status line leaves the room above it."""
+
 _SYSTEM_SCHEMES = {
     "system": Qt.ColorScheme.Unknown,
     "light": Qt.ColorScheme.Light,
@@ -74,6 +77,9 @@ QHeaderView::up-arrow, QHeaderView::down-arrow { subcontrol-position: top center
 QHeaderView::up-arrow { image: url($arrow_up); }
 QHeaderView::down-arrow { image: url($arrow); }
 QHeaderView::section:hover { background: $selected; color: $on_selected; }
+QTreeView[role="list"] { background: $card; margin: $list_margins; padding: 3px 4px 4px 4px; }
+QTreeView[role="list"] QHeaderView, QTreeView[role="list"] QScrollBar { background: $card; }
+QTreeView[role="list"] QHeaderView::section { padding: 6px 0 7px 0; }
 
 QTabWidget::pane { border: none; border-top: 1px solid $border; top: -1px; }
 QTabWidget::tab-bar { left: 8px; }
@@ -518,7 +524,9 @@ def style_sheet(scheme: Colors, body_points: float = _BODY_POINTS) -> str:
     dash = _quoted_icon(f"dash-on-{shade}")
     sizes = {name: f"{points * body_points / _BODY_POINTS:.1f}" for name, points in _SIZES.items()}
     card = scheme.window if scheme.is_dark else scheme.base
-    sheet = _SHEET.substitute(vars(scheme), card=card, arrow=arrow, arrow_up=arrow_up, tick=tick, dash=dash, **sizes)
+    list_margins = "{1}px {2}px {3}px {0}px".format(*LIST_MARGINS)
+    images = {"arrow": arrow, "arrow_up": arrow_up, "tick": tick, "dash": dash}
+    sheet = _SHEET.substitute(vars(scheme), card=card, list_margins=list_margins, **images, **sizes)
     if scheme.name == "contrast":
         return sheet + _CONTRAST.substitute(vars(scheme))
     return sheet

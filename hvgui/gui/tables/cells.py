@@ -38,14 +38,26 @@ Area = tuple[int, int, int, int]
 """Left, top, width and height. A QRect is slower to create and to read."""
 
 _ICON_SIZE = 16
-_MARGIN = 4
 _GAP = 6
 _BAR_WIDTH = 64
 _BAR_HEIGHT = 6
-_ROW_PADDING = 5
 _MAX_CACHED = 16_384
 _MANY_CELLS = 1_000
 """Above this number, Qt takes its shortcut for a selection of all rows."""
+
+
+class Gauge(NamedTuple):
+    """A figure as a picture: a small graph if its history is kept, and otherwise a bar."""
+
+    amount: float
+    whole: float = 1.0
+    """The amount that fills the bar, or reaches the top of the graph."""
+    metrics: tuple[str, ...] = ()
+    """The columns of the samples whose sum the graph shows."""
+    row: int = 0
+    """The object's row in those columns."""
+    has_limit: bool = True
+    """Whether `whole` is the most that is possible. If not, it's the amount of the busiest object."""
 
 
 class Cell(NamedTuple):
@@ -61,6 +73,7 @@ class Cell(NamedTuple):
     is_name: bool = False
     """Whether the text is shortened in the middle instead of at the end."""
     is_indented: bool = False
+    gauge: Gauge | None = None
 
 
 class CellModel(Protocol):
@@ -128,6 +141,9 @@ class Lettering:
 class CellDelegate(QStyledItemDelegate):
     """Measures and paints the cells of a `CellModel`. The view calls `paint_cell` for each cell of a row."""
 
+    margin = 4
+    row_padding = 5
+
     def __init__(self, model: CellModel, parent: QWidget) -> None:
         super().__init__(parent)
         self._model = model
@@ -138,13 +154,18 @@ class CellDelegate(QStyledItemDelegate):
         cell = self._model.cell(index)
         if cell is None:
             return
-        left, top, width, height = area
-        right = left + width - 1 - _MARGIN
-        left += _MARGIN + (_ICON_SIZE + _GAP) * cell.is_indented
         if cell.per_mille is not None:
-            bar = QRectF(left, top + (height - 1) // 2 - _BAR_HEIGHT / 2 + 0.5, _BAR_WIDTH, _BAR_HEIGHT)
-            paint_progress(painter, bar, cell.per_mille)
-            left += _BAR_WIDTH + _GAP
+            left, top, width, height = area
+            bar_top = top + (height - 1) // 2 - _BAR_HEIGHT / 2 + 0.5
+            paint_progress(painter, QRectF(left + self.margin, bar_top, _BAR_WIDTH, _BAR_HEIGHT), cell.per_mille)
+            area = (left + _BAR_WIDTH + _GAP, top, width - _BAR_WIDTH - _GAP, height)
+        self.paint_label(painter, cell, area, chosen=chosen)
+
+    def paint_label(self, painter: QPainter, cell: Cell, area: Area, *, chosen: bool) -> None:
+        """Paint the icon and the text of a cell."""
+        left, top, width, height = area
+        right = left + width - 1 - self.margin
+        left += self.margin + (_ICON_SIZE + _GAP) * cell.is_indented
         if cell.icon is not None:
             cell.icon.paint(painter, left, top + (height - _ICON_SIZE) // 2, _ICON_SIZE, _ICON_SIZE)
             left += _ICON_SIZE + _GAP
@@ -162,14 +183,13 @@ class CellDelegate(QStyledItemDelegate):
             painter.fillRect(left, below, min(right - left, self.lettering.width(cell.text)), 1, painter.pen().color())
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
-        """Rows have the same height in every table and in the tree."""
+        """All rows have the same height."""
         cell = self._model.cell(index) or Cell("")
         metrics = option.fontMetrics
         icons = (_ICON_SIZE + _GAP) * (cell.is_indented + (cell.icon is not None))
         bar = 0 if cell.per_mille is None else _BAR_WIDTH + _GAP
-        return QSize(
-            metrics.horizontalAdvance(cell.text) + icons + bar + 2 * _MARGIN + 1, metrics.height() + _ROW_PADDING
-        )
+        width = metrics.horizontalAdvance(cell.text) + icons + bar + 2 * self.margin + 1
+        return QSize(width, metrics.height() + self.row_padding)
 
 
 def paint_progress(painter: QPainter, area: QRectF, per_mille: int) -> None:

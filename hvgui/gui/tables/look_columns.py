@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from hvgui.cluster.results.tones import Drawing, Tone
+from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.looks.look import Look
@@ -31,9 +31,14 @@ class RowLooks:
         """Return a row's state. Remarks have columns of their own."""
         return self.of(view, record).state
 
-    def tint(self, view: ClusterView, record: Any) -> Tone | None:
-        """Return the color of a row's state."""
-        return self.of(view, record).state_tone
+    def tint(self, view: ClusterView, record: Any) -> Tone:
+        """Return the color of a row's state. The usual state is quiet."""
+        return self.of(view, record).state_tone or Ink.MUTED
+
+    def tint_with_remark(self, view: ClusterView, record: Any) -> Tone:
+        """Return the color of a state that is followed by its remark."""
+        look = self.of(view, record)
+        return look.trouble or look.state_tone or Ink.MUTED
 
     def state_column(self, width: int) -> Column:
         """Return the usual column for the state."""

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from msgspec.structs import replace
+from collections.abc import Callable
+from functools import partial
+from typing import Any
 
-from hvgui.cluster.records.network import Network, VirtualSwitch
+from hvgui.cluster.cluster import LinkKey
+from hvgui.cluster.records.network import Link, Network, VirtualSwitch
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
@@ -12,18 +15,24 @@ from hvgui.cluster.rules.knowledge.figures import (
 from hvgui.cluster.rules.switches import vms_on_switch
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.hardware_cache import cached
 from hvgui.gui.model.labels.network import (
     KIND_TEXTS,
     connections_of,
     lacking_nodes,
     role_of,
 )
+from hvgui.gui.model.labels.nodes import is_load_unknown
+from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.link_traffic import traffic_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, switch_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.look_columns import RowLooks
-from hvgui.gui.tables.table_model import Column, Number, TableKind
+from hvgui.gui.tables.node_columns import is_traffic_assumed
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, quiet
 from hvgui.gui.tables.vm_columns import VM_TABLE
 
 CONNECTED_VM_TABLE = TableKind(
@@ -31,8 +40,8 @@ CONNECTED_VM_TABLE = TableKind(
     rows="Connected VMs",
     can_drag=True,
     columns=(
-        replace(VM_TABLE.column("name"), width=22),
-        replace(VM_TABLE.column("state"), tint=None),
+        VM_TABLE.column("name"),
+        VM_TABLE.column("state"),
         VM_TABLE.column("owner"),
         Column("connections", "Virtual switch and VLAN", lambda view, vm: connections_of(view.cluster, vm), 30),
     ),
@@ -44,9 +53,61 @@ _LINK_LOOKS = RowLooks(lambda link: link_ref(*link.key))
 _SWITCH_LOOKS = RowLooks(lambda switch: switch_ref(switch.name))
 
 
+def _link_loads(view: ClusterView) -> dict[LinkKey, float]:
+    """Return the share of its speed that each link uses, as far as that is known."""
+    return cached(view.cluster, _link_loads, partial(_find_link_loads, view), view.sample)
+
+
+def _find_link_loads(view: ClusterView) -> dict[LinkKey, float]:
+    cluster = view.cluster
+    return {
+        key: traffic.share_of(cluster.links[key])
+        for key, traffic in traffic_of(view).items()
+        if traffic.sent_bytes_per_second >= 0 and cluster.links[key].up and not is_load_unknown(cluster, key[0])
+    }
+
+
+def _load_column(title: str, links_of: Callable[[ClusterView, Any], list[Link]]) -> Column:
+    """Return the column with the load of the busiest of a row's links."""
+
+    def load(view: ClusterView, record: object) -> float | None:
+        links = [link for link in links_of(view, record) if link.up]
+        if not links:
+            return None
+        loads = _link_loads(view)
+        if any(link.key not in loads for link in links):
+            return -1.0
+        return max(loads[link.key] for link in links)
+
+    def gauge(view: ClusterView, record: object) -> Gauge | None:
+        share = load(view, record)
+        return None if share is None or share < 0 else Gauge(share)
+
+    def is_assumed(view: ClusterView, record: object) -> bool:
+        return any(_is_load_assumed(view, link) for link in links_of(view, record))
+
+    explanation = "The busier direction, as a share of the link's speed."
+    return LiveNumber("load", title, load, 6, percent, explanation=explanation, is_assumed=is_assumed, gauge=gauge)
+
+
+def _is_load_assumed(view: ClusterView, link: Link) -> bool:
+    if rests_on_stand_in(view.cluster, link, Input.LINK_SPEED):
+        return True
+    return is_traffic_assumed(view, view.cluster.nodes[link.node])
+
+
+def _links_of_network(view: ClusterView, network: Network) -> list[Link]:
+    return [link for link in view.cluster.links.values() if link.network == network.id]
+
+
+def _links_of_switch(view: ClusterView, switch: VirtualSwitch) -> list[Link]:
+    links = view.cluster.links.values()
+    return [link for link in links if link.network == switch.network and switch.is_on(link.node)]
+
+
 def _links(view: ClusterView, network: Network) -> tuple[int, int]:
     """Return how many links are down, and how many there are."""
-    links = [link for link in view.cluster.links.values() if link.network == network.id]
+    links = _links_of_network(view, network)
     return sum(not link.up for link in links), len(links)
 
 
@@ -71,10 +132,11 @@ NETWORK_TABLE = TableKind(
         ),
         _NETWORK_LOOKS.state_column(20),
         Column("role", "Role", lambda _, network: role_of(network), 20),
-        Column("address", "Address", lambda _, network: network.address, 16),
-        Number("links", "Links", _links, 12, _links_text),
-        Column("gateway", "Gateway", lambda _, network: tr("Yes") if network.has_gateway else tr("No"), 9),
-        Number("metric", "Metric", lambda _, network: network.metric, 8, "{:,}".format),
+        Column("address", "Address", lambda _, network: network.address, 14, tint=quiet),
+        _load_column("Busiest link", _links_of_network),
+        Number("links", "Links", _links, 9, _links_text),
+        Column("gateway", "Gateway", lambda _, network: tr("Yes") if network.has_gateway else tr("No"), 9, shown=False),
+        Number("metric", "Metric", lambda _, network: network.metric, 8, "{:,}".format, shown=False),
     ),
     empty="This cluster has no networks.",
 )
@@ -99,6 +161,7 @@ LINK_TABLE = TableKind(
         ),
         Column("network", "Network", lambda view, link: view.cluster.networks[link.network].name, 16),
         _LINK_LOOKS.state_column(14),
+        _load_column("Load", lambda _, link: [link]),
         Number(
             "speed",
             "Speed",
@@ -108,8 +171,8 @@ LINK_TABLE = TableKind(
             is_assumed=lambda view, link: rests_on_stand_in(view.cluster, link, Input.LINK_SPEED),
         ),
         Number("latency", "Latency", lambda _, link: link.latency_seconds, 9, latency_text),
-        Column("address", "Address", lambda _, link: link.address, 16),
-        Column("adapter", "Adapter", lambda _, link: link.adapter, 20),
+        Column("address", "Address", lambda _, link: link.address, 14, tint=quiet),
+        Column("adapter", "Adapter", lambda _, link: link.adapter, 14, tint=quiet),
     ),
     empty="No links.",
 )
@@ -126,6 +189,13 @@ def _nodes(view: ClusterView, switch: VirtualSwitch) -> str:
     if lacking:
         return tr("Missing on {nodes}", nodes=", ".join(lacking))
     return tr("All")
+
+
+def _connected_vm_count(view: ClusterView, switch: VirtualSwitch) -> int:
+    def count() -> int:
+        return len(vms_on_switch(view.cluster, switch.name))
+
+    return cached(view.cluster, (_connected_vm_count, switch.name), count, view.vm_devices_version)
 
 
 SWITCH_TABLE = TableKind(
@@ -149,13 +219,8 @@ SWITCH_TABLE = TableKind(
             26,
             tint=_SWITCH_LOOKS.tint,
         ),
-        Number(
-            "vms",
-            "Connected VMs",
-            lambda view, switch: len(vms_on_switch(view.cluster, switch.name)),
-            14,
-            "{:,}".format,
-        ),
+        _load_column("Busiest link", _links_of_switch),
+        Number("vms", "Connected VMs", _connected_vm_count, 14, "{:,}".format),
     ),
     empty="This cluster has no virtual switches.",
 )

@@ -9,6 +9,7 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     CPU_USAGE,
@@ -22,14 +23,26 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.nodes import is_load_unknown
-from hvgui.gui.model.labels.states import percent, rate_or_dash
+from hvgui.gui.model.labels.states import part_of, percent, rate_or_dash
 from hvgui.gui.model.objects import Ref, node_ref
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.look_columns import RowLooks
-from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, sampled
+from hvgui.gui.tables.table_model import (
+    GRAPH_EXPLANATION,
+    LOAD_EXPLANATION,
+    Column,
+    LiveNumber,
+    Number,
+    TableKind,
+    load_gauge,
+    quiet,
+    sampled,
+)
+from hvgui.requests.verdicts.node_statements import memory_overload
 
 _LOOKS = RowLooks(lambda node: node_ref(node.id))
+_TRAFFIC = ("node_sent_bytes_per_second", "node_received_bytes_per_second")
 
 
 def node_cpu(view: ClusterView, ref: Ref) -> float:
@@ -68,7 +81,30 @@ def _available(view: ClusterView, node: Node) -> int | None:
 
 
 def _memory_text(memory: tuple[int, int]) -> str:
-    return tr("{used} of {whole}", used=format_bytes(memory[0]), whole=format_bytes(memory[1]))
+    return part_of(*memory)
+
+
+def _memory_gauge(view: ClusterView, node: Node) -> Gauge | None:
+    if is_load_unknown(view.cluster, node.id):  # The figure lacks the VMs that weren't read.
+        return None
+    return Gauge(memory_used_bytes(view, node_ref(node.id)), node.memory_bytes)
+
+
+def _memory_tint(view: ClusterView, node: Node) -> Rating | None:
+    cluster = view.cluster
+    used_bytes = cluster.assigned_bytes_on(node.id)
+    overload = memory_overload(node.name, used_bytes, node.memory_for_vms_bytes, cluster.load_watch.memory_limit)
+    return None if overload is None else overload.rating
+
+
+def _cpu_gauge(view: ClusterView, node: Node) -> Gauge | None:
+    share = node_cpu(view, node_ref(node.id))
+    return None if share < 0 else Gauge(share, 1.0, ("node_cpu_share",), node.id)
+
+
+def _cpu_tint(view: ClusterView, node: Node) -> Rating | None:
+    is_overloaded = node_cpu(view, node_ref(node.id)) > view.cluster.load_watch.processors_limit
+    return Rating.WARNING if is_overloaded else None
 
 
 def _release(view: ClusterView, node: Node) -> str:
@@ -80,6 +116,20 @@ def _traffic(metric: str, view: ClusterView, node: Node) -> float:
     if node.has_power and not is_load_unknown(view.cluster, node.id):
         return sampled(view, metric, node.id)
     return -1.0
+
+
+def _both_ways(view: ClusterView, node: Node) -> float:
+    rates = [_traffic(metric, view, node) for metric in _TRAFFIC]
+    return -1.0 if min(rates) < 0 else sum(rates)
+
+
+def _traffic_gauge(view: ClusterView, node: Node) -> Gauge | None:
+    return None if _both_ways(view, node) < 0 else load_gauge(view, node.id, *_TRAFFIC)
+
+
+def is_traffic_assumed(view: ClusterView, node: Node) -> bool:
+    """Return whether a node has VMs whose traffic is a stand-in."""
+    return is_sample_assumed(view.cluster, node, Input.NETWORK_LOAD)
 
 
 def _migrations(view: ClusterView, node: Node) -> int | None:
@@ -107,38 +157,66 @@ NODE_TABLE = TableKind(
             "name",
             "Name",
             lambda _, node: node.name,
-            16,
+            10,
             order=name_key,
             icon=_LOOKS.icon,
+            is_name=True,
         ),
-        Column("state", "State", lambda view, node: _LOOKS.of(view, node).text, 21, tint=_LOOKS.tint),
+        Column("state", "State", lambda view, node: _LOOKS.of(view, node).text, 16, tint=_LOOKS.tint_with_remark),
         Column(
             "release",
             "Release",
             _release,
-            8,
+            6,
+            tint=quiet,
             explanation="The release of Windows Server that the node runs.",
         ),
-        Number("vms", "VMs", _vm_count, 7, "{:,}".format),
+        Number("vms", "VMs", _vm_count, 4, "{:,}".format),
         LiveNumber(
             "cpu",
             "CPU usage",
             lambda view, node: node_cpu(view, node_ref(node.id)),
-            10,
+            6,
             percent,
+            tint=_cpu_tint,
+            explanation=GRAPH_EXPLANATION,
             is_assumed=_is_cpu_assumed,
+            gauge=_cpu_gauge,
         ),
-        LiveNumber("memory", "Memory in use", _memory, 16, _memory_text, is_assumed=_is_memory_assumed),
         LiveNumber(
-            "free",
-            "Available for VMs",
-            _available,
-            12,
-            format_bytes,
+            "memory",
+            "Memory in use",
+            _memory,
+            13,
+            _memory_text,
+            tint=_memory_tint,
+            is_assumed=_is_memory_assumed,
+            gauge=_memory_gauge,
         ),
-        LiveNumber("sent", "Sent", partial(_traffic, "node_sent_bytes_per_second"), 10, rate_or_dash),
-        LiveNumber("received", "Received", partial(_traffic, "node_received_bytes_per_second"), 10, rate_or_dash),
-        LiveNumber("migrations", "Migrations", _migrations, 10),
+        LiveNumber("free", "Available for VMs", _available, 8, format_bytes, shown=False),
+        LiveNumber(
+            "traffic",
+            "Sent and received",
+            _both_ways,
+            10,
+            rate_or_dash,
+            explanation=LOAD_EXPLANATION,
+            is_assumed=is_traffic_assumed,
+            gauge=_traffic_gauge,
+        ),
+        *(
+            LiveNumber(
+                column_id,
+                title,
+                partial(_traffic, metric),
+                10,
+                rate_or_dash,
+                shown=False,
+                is_assumed=is_traffic_assumed,
+            )
+            for column_id, title, metric in (("sent", "Sent", _TRAFFIC[0]), ("received", "Received", _TRAFFIC[1]))
+        ),
+        LiveNumber("migrations", "Migrations", _migrations, 10, shown=False),
         Number(
             "logical",
             "Logical processors",

@@ -24,12 +24,13 @@ from hvgui.cluster.rules.knowledge.figures import (
 from hvgui.cluster.rules.pool_capacity import drive_used_bytes
 from hvgui.cluster.rules.pool_health import repair_progress
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_space import PlaceSize, place_size, rating_of_share
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES, repair_share, repair_text, resiliency_text
-from hvgui.gui.model.labels.states import count_or_dash, percent
+from hvgui.gui.model.labels.states import count_or_dash, percent, size_or_dash
 from hvgui.gui.model.labels.storage import (
     coordinator_text,
     lun_path,
@@ -40,11 +41,22 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, drive_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import Gauge
+from hvgui.gui.tables.disk_growth import disk_growth_bytes
 from hvgui.gui.tables.look_columns import RowLooks
-from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, sampled
+from hvgui.gui.tables.stored_files import storage_place_at
+from hvgui.gui.tables.table_model import (
+    LOAD_EXPLANATION,
+    Column,
+    LiveNumber,
+    Number,
+    TableKind,
+    load_gauge,
+    quiet,
+    sampled,
+)
 from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.verdicts.storage_statements import fullness
 
 
 def _is_size_assumed(view: ClusterView, disk: VirtualDisk) -> bool:
@@ -75,7 +87,7 @@ FILE_TABLE = TableKind(
         ),
         Column("place", "Stored on", lambda view, file: place_text(view.cluster, file.disk), 14),
         Column("vm", "Last used by", lambda _, file: file.last_vm, 14),
-        Column("path", "Path", lambda _, file: file.disk.path, 40),
+        Column("path", "Path", lambda _, file: file.disk.path, 30, tint=quiet, is_name=True),
     ),
     empty="No detached disks. All virtual disk files are attached to virtual machines.",
 )
@@ -106,27 +118,77 @@ def _is_load_assumed(view: ClusterView, record: Lun | Volume) -> bool:
     return is_sample_assumed(view.cluster, record, Input.DISK_LOAD)
 
 
+def _lun_size(view: ClusterView, lun: Lun) -> PlaceSize | None:
+    """Return the size and the use of a LUN that holds a volume or the files of VMs. Nobody reads that of others."""
+    place = storage_place_at(view.cluster, Ref(Kind.LUN, lun.id))
+    if place.volume is None and not view.cluster.lun_used_bytes(lun.id):
+        return None
+    return place_size(view.cluster, place)
+
+
+def _lun_used_share(view: ClusterView, lun: Lun) -> float | None:
+    size = _lun_size(view, lun)
+    return None if size is None else size.used_share
+
+
+def _is_lun_use_assumed(view: ClusterView, lun: Lun) -> bool:
+    cluster = view.cluster
+    if _is_capacity_assumed(view, lun):
+        return True
+    # Without a volume, it's the sum of the files.
+    vms = [cluster.vms[vm] for vm in cluster.vms_on_lun(lun.id)]
+    if any(source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess for vm in vms):
+        return True
+    return any(rests_on_stand_in(cluster, vm, Input.DISK_SIZES, Input.VM_MEMORY) for vm in vms)
+
+
+def _used_column(
+    share_of: Callable[[ClusterView, _T], float | None], is_assumed: Callable[[ClusterView, _T], bool]
+) -> Column:
+    """Return the column that shows how full a volume or a LUN is."""
+
+    def tint(view: ClusterView, record: _T) -> Rating | None:
+        rating = rating_of_share(share_of(view, record) or 0.0)
+        return rating if rating.is_trouble else None
+
+    def gauge(view: ClusterView, record: _T) -> Gauge:
+        return Gauge(share_of(view, record) or 0.0)
+
+    return LiveNumber("used", "Used", share_of, 6, percent, tint=tint, is_assumed=is_assumed, gauge=gauge)
+
+
+def _iops_column(metric: str) -> Column:
+    """Return the column with the load of a volume or a LUN."""
+
+    def iops(view: ClusterView, record: Lun | Volume) -> float:
+        count = sampled(view, metric, record.id)
+        if not count and view.cluster.collected and view.bridge.following is None:
+            return -1.0  # A dash: an import gives no disk load to the VMs that weren't measured.
+        return count
+
+    def gauge(view: ClusterView, record: Lun | Volume) -> Gauge | None:
+        return None if iops(view, record) < 0 else load_gauge(view, record.id, metric)
+
+    return LiveNumber(
+        "iops", "IOPS", iops, 7, count_or_dash, explanation=LOAD_EXPLANATION, is_assumed=_is_load_assumed, gauge=gauge
+    )
+
+
 LUN_TABLE = TableKind(
     id="luns",
     rows="Disks",
     columns=(
-        Column("name", "Name", lambda _, lun: lun.name, 16, order=name_key, icon=_LUN_LOOKS.icon, is_name=True),
+        Column("name", "Name", lambda _, lun: lun.name, 12, order=name_key, icon=_LUN_LOOKS.icon, is_name=True),
         _LUN_LOOKS.state_column(9),
-        Column("use", "Assigned to", lambda _, lun: use_text(lun), 21),
-        Column("drive", "Path", lambda view, lun: lun_path(view.cluster, lun), 15, is_name=True),
-        Column("owner", "Owner node", _lun_owner),
-        Number("size", "Capacity", lambda _, lun: lun.size_bytes, 10, format_bytes, is_assumed=_is_capacity_assumed),
-        Column("san", "Storage system", lambda view, lun: view.cluster.sans[lun.san].name, 18),
+        Column("use", "Assigned to", lambda _, lun: use_text(lun), 16),
+        Column("drive", "Path", lambda view, lun: lun_path(view.cluster, lun), 15, shown=False, is_name=True),
+        Column("owner", "Owner node", _lun_owner, 10, is_name=True),
+        _used_column(_lun_used_share, _is_lun_use_assumed),
+        Number("size", "Capacity", lambda _, lun: lun.size_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed),
+        Column("san", "Storage system", lambda view, lun: view.cluster.sans[lun.san].name, 12, tint=quiet),
         Column("site", "Site and rack", lambda view, lun: place_of(view.cluster.sans[lun.san]), 16, shown=False),
-        Column("paths", "Presented to", _lun_paths, 12),
-        LiveNumber(
-            "iops",
-            "IOPS",
-            lambda view, lun: sampled(view, "lun_iops", lun.id),
-            8,
-            count_or_dash,
-            is_assumed=_is_load_assumed,
-        ),
+        Column("paths", "Presented to", _lun_paths, 12, shown=False),
+        _iops_column("lun_iops"),
     ),
     empty="No disks.",
 )
@@ -136,13 +198,6 @@ def _volume_size_bytes(view: ClusterView, volume: Volume) -> int | None:
     if source_of(view.cluster, RecordFact.USED_SPACE, volume).is_stand_in:
         return None
     return volume.size_bytes
-
-
-def _volume_iops(view: ClusterView, volume: Volume) -> float:
-    iops = sampled(view, "volume_iops", volume.id)
-    if not iops and view.cluster.collected and view.bridge.following is None:
-        return -1.0  # A dash: an import gives no disk load to the VMs that weren't measured.
-    return iops
 
 
 def _volume_free_bytes(view: ClusterView, volume: Volume) -> int | None:
@@ -157,27 +212,26 @@ def _volume_used_share(view: ClusterView, volume: Volume) -> float | None:
     return volume.used_bytes / max(1, volume.size_bytes)
 
 
-def _fullness_tint(view: ClusterView, volume: Volume) -> Rating | None:
-    if source_of(view.cluster, RecordFact.USED_SPACE, volume).is_stand_in:
-        return None
-    rating = fullness(volume)
-    return rating if rating.is_trouble else None
-
-
 VOLUME_TABLE = TableKind(
     id="volumes",
     rows="Volumes",
     columns=(
-        Column("name", "Name", lambda _, volume: volume.name, 16, order=name_key, icon=_VOLUME_LOOKS.icon),
-        _VOLUME_LOOKS.state_column(14),
-        Column("coordinator", "Coordinator", lambda view, volume: coordinator_text(view.cluster, volume), 14),
-        Number("size", "Capacity", _volume_size_bytes, 10, format_bytes, is_assumed=_is_capacity_assumed),
+        Column("name", "Name", lambda _, volume: volume.name, 14, order=name_key, icon=_VOLUME_LOOKS.icon),
+        _VOLUME_LOOKS.state_column(12),
+        Column("coordinator", "Coordinator", lambda view, volume: coordinator_text(view.cluster, volume), 10),
+        _used_column(_volume_used_share, _is_capacity_assumed),
+        Number("size", "Capacity", _volume_size_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed),
+        LiveNumber("free", "Free", _volume_free_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed),
         LiveNumber(
-            "used", "Used", _volume_used_share, 7, percent, tint=_fullness_tint, is_assumed=_is_capacity_assumed
+            "growth",
+            "Disks can grow by",
+            disk_growth_bytes,
+            8,
+            size_or_dash,
+            explanation="What its dynamically expanding and differencing disks can still take.",
         ),
-        LiveNumber("free", "Free", _volume_free_bytes, 9, format_bytes, is_assumed=_is_capacity_assumed),
-        LiveNumber("iops", "IOPS", _volume_iops, 8, count_or_dash, is_assumed=_is_load_assumed),
-        Column("path", "Path", lambda _, volume: volume.path, 30),
+        _iops_column("volume_iops"),
+        Column("path", "Path", lambda _, volume: volume.path, 30, shown=False),
     ),
     empty="This cluster has no Cluster Shared Volumes.",
 )
@@ -217,20 +271,20 @@ POOL_VOLUME_TABLE = TableKind(
             _of_pool(lambda _, volume: resiliency_text(volume.resiliency, volume.mirror_share)),
             18,
         ),
+        VOLUME_TABLE.column("used"),
         VOLUME_TABLE.column("size"),
+        VOLUME_TABLE.column("free"),
         Number(
             "footprint",
             "Footprint",
             _of_pool(lambda _, volume: volume.footprint_bytes),
-            10,
+            8,
             format_bytes,
             explanation="What the volume takes of the pool, with all copies",
             is_assumed=_is_capacity_assumed,
         ),
-        VOLUME_TABLE.column("used"),
-        VOLUME_TABLE.column("free"),
-        Column("repair", "Repair", _of_pool(_repair), 30, live=True, per_mille=_of_pool(_repair_bar), takes_rest=True),
-        *(replace(VOLUME_TABLE.column(column_id), shown=False) for column_id in ("coordinator", "iops", "path")),
+        Column("repair", "Repair", _of_pool(_repair), 30, live=True, per_mille=_of_pool(_repair_bar)),
+        *(replace(VOLUME_TABLE.column(name), shown=False) for name in ("coordinator", "growth", "iops", "path")),
     ),
     empty="The pool has no volumes.",
 )
@@ -273,6 +327,7 @@ DRIVE_TABLE = TableKind(
             format_bytes,
             explanation="An estimate: volumes are spread evenly",
             is_assumed=_is_drive_assumed,
+            gauge=lambda view, drive: Gauge(drive_used_bytes(view.cluster.pool, drive), drive.size_bytes),
         ),
         Column("model", "Model", lambda _, drive: drive.model, 22, shown=False),
         Column("serial", "Serial number", lambda _, drive: drive.serial, 18, shown=False),
@@ -308,11 +363,11 @@ DISK_TABLE = TableKind(
             "name",
             "Name",
             lambda _, row: row[1].name,
-            20,
+            14,
             icon=_DISK_LOOKS.icon,
         ),
         Column("slot", "Location", lambda _, row: row[1].slot, 11, slot_text, bus_order),
-        Column("kind", "Type", _kind, 21),
+        Column("kind", "Type", _kind, 16),
         Number(
             "size",
             "Size",
@@ -333,7 +388,7 @@ DISK_TABLE = TableKind(
         Column("place", "Stored on", lambda view, row: place_text(view.cluster, row[1]), 14),
         Column("access", "Access", _DISK_LOOKS.state, 11, tint=_DISK_LOOKS.tint),
         Column("letters", "In the guest", _letters, 14),
-        Column("path", "Path", lambda _, row: row[1].path, 40, takes_rest=True),
+        Column("path", "Path", lambda _, row: row[1].path, 24, tint=quiet, is_name=True),
     ),
     sorted_by=1,
     empty="No disks of this VM are known.",

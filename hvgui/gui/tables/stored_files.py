@@ -12,7 +12,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DetachedDisk, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.tones import Drawing
+from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.cluster.rules.knowledge.figures import (
     is_file_size_assumed,
     rests_on_stand_in,
@@ -27,7 +27,7 @@ from hvgui.gui.model.objects import Kind, Ref, file_ref, vm_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.record_table import RecordTable
-from hvgui.gui.tables.table_model import Column, Number, TableKind
+from hvgui.gui.tables.table_model import Column, Number, TableKind, quiet
 
 
 def storage_place_at(cluster: Cluster, ref: Ref) -> StoragePlace:
@@ -100,6 +100,12 @@ def _state(view: ClusterView, row: StoredFiles) -> str:
     return look_of(view.cluster, vm_ref(row.vm.id)).state
 
 
+def _state_tint(view: ClusterView, row: StoredFiles) -> Tone | None:
+    if row.vm is None:
+        return None
+    return look_of(view.cluster, vm_ref(row.vm.id)).state_tone or Ink.MUTED
+
+
 def _owner(view: ClusterView, row: StoredFiles) -> str | None:
     if row.vm is None:
         return None
@@ -128,7 +134,7 @@ STORED_FILE_TABLE = TableKind(
     rows="Files",
     columns=(
         Column("name", "Name", lambda _, row: row.name, 18, order=name_key, icon=_icon, is_name=True),
-        Column("state", "State", _state, 14),
+        Column("state", "State", _state, 12, tint=_state_tint),
         Column("owner", "Owner node", _owner, order=name_key),
         Number(
             "total",
@@ -163,7 +169,7 @@ STORED_FILE_TABLE = TableKind(
             format_bytes,
             is_assumed=_is_growth_assumed,
         ),
-        Column("files", "Files", lambda _, row: row.file_names, 30, takes_rest=True),
+        Column("files", "Files", lambda _, row: row.file_names, 24, tint=quiet),
     ),
     sorted_by=None,
     can_drag=True,

@@ -17,12 +17,12 @@ import msgspec
 from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelIndex, QSignalBlocker, Qt
 from PySide6.QtGui import QStandardItemModel
 
-from hvgui.cluster.results.tones import Drawing, Tone
+from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.cluster.values.marks import marked
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.cells import Cell
+from hvgui.gui.tables.cells import Cell, Gauge
 
 if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
@@ -32,7 +32,10 @@ _DISPLAY = int(Qt.ItemDataRole.DisplayRole)
 _DECORATION = int(Qt.ItemDataRole.DecorationRole)
 _ALIGNMENT = int(Qt.ItemDataRole.TextAlignmentRole)
 _TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
-_CELL_ROLES = frozenset((_DISPLAY, _DECORATION, _TOOL_TIP))
+_DESCRIPTION = int(Qt.ItemDataRole.AccessibleDescriptionRole)
+_CELL_ROLES = frozenset((_DISPLAY, _DECORATION, _TOOL_TIP, _DESCRIPTION))
+GRAPH_EXPLANATION = "The graph shows up to the last 10 minutes."
+LOAD_EXPLANATION = f"{GRAPH_EXPLANATION} Its scale is that of the busiest row."
 _RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
 
 
@@ -259,9 +262,9 @@ class TableModel(QStandardItemModel):
         if role == _DECORATION:
             return cell.icon
         tip = self.columns[index.column()].tip
-        if role == _TOOL_TIP and tip is not None:
+        if role != _DISPLAY and tip is not None:
             return tip(self.world, self.record(self.row_at(index)))
-        return cell.text
+        return None if role == _DESCRIPTION else cell.text
 
     def cell(self, index: Index) -> Cell | None:
         """Return the cell at an index, or None if there is no such row."""
@@ -269,18 +272,7 @@ class TableModel(QStandardItemModel):
         record = None if row is None else self.record(row)
         if record is None:
             return None
-        world = self.world
-        column = self.columns[index.column()]
-        drawn = column.icon(world, record) if column.icon is not None else None
-        return Cell(
-            column.written(world, record),
-            icon(*drawn) if drawn is not None else None,
-            column.numeric,
-            column.tint_of(world, record),
-            column.per_mille(world, record) if column.per_mille is not None else None,
-            column.is_link,
-            column.is_name,
-        )
+        return self.columns[index.column()].cell(self.world, record)
 
     def dragged(self, rows: tuple[Any, ...]) -> tuple[QMimeData, str] | None:
         """Return rows as data for dragging with a description, or None if they can't be dragged (see `TableKind`)."""
@@ -297,7 +289,7 @@ class Column(msgspec.Struct, frozen=True):
     value: Callable[[Any, Any], Any]
     """Returns the value, or None for an empty cell, which sorts before all others."""
     width: int = 12
-    """Initial width in average characters."""
+    """Initial width in average characters. A gauge comes on top of that."""
     text: Callable[[Any], str] = str
     """Formats the value."""
     order: Callable[[Any], Any] | None = None
@@ -326,7 +318,9 @@ class Column(msgspec.Struct, frozen=True):
     explanation: str = ""
     """Tooltip of the header."""
     is_assumed: Callable[[Any, Any], bool] | None = None
-    """Returns whether the value rests on a stand-in. Its text then has the mark, and no color rates it."""
+    """Returns whether the value rests on a stand-in. Its text then has the mark, and no color or gauge rates it."""
+    gauge: Callable[[Any, Any], Gauge | None] | None = None
+    """Returns the bar or the small graph before a number. Only an `ObjectList` paints it."""
 
     def written(self, world: Any, record: Any) -> str:
         """Return the text of a cell."""
@@ -337,11 +331,22 @@ class Column(msgspec.Struct, frozen=True):
             return self.text(value)
         return marked(self.text(value), self.is_assumed(world, record))
 
-    def tint_of(self, world: Any, record: Any) -> Tone | None:
-        """Return the color of a cell's text, or None for the normal one."""
-        if self.tint is None or (self.is_assumed is not None and self.is_assumed(world, record)):
-            return None
-        return self.tint(world, record)
+    def cell(self, world: Any, record: Any) -> Cell:
+        """Return everything that a cell shows."""
+        value = self.value(world, record)
+        is_assumed = value is not None and self.is_assumed is not None and self.is_assumed(world, record)
+        is_rated = value is not None and not is_assumed
+        drawn = self.icon(world, record) if self.icon is not None else None
+        return Cell(
+            "" if value is None else marked(self.text(value), is_assumed),
+            icon(*drawn) if drawn is not None else None,
+            self.numeric,
+            self.tint(world, record) if is_rated and self.tint is not None else None,
+            self.per_mille(world, record) if self.per_mille is not None else None,
+            self.is_link,
+            self.is_name,
+            gauge=self.gauge(world, record) if is_rated and self.gauge is not None else None,
+        )
 
 
 Number = partial(Column, numeric=True)
@@ -378,3 +383,17 @@ class TableKind(msgspec.Struct, frozen=True):
 def sampled(view: ClusterView, metric: str, row: int) -> float:
     """Return one measurement of the latest sample, or -1 if there is none."""
     return metric_value(getattr(view.sample, metric, None), row)
+
+
+def load_gauge(view: ClusterView, row: int, *metrics: str) -> Gauge | None:
+    """Return the gauge of a load that has no limit, such as IOPS. All rows have the scale of the busiest."""
+    amounts = [sampled(view, metric, row) for metric in metrics]
+    if min(amounts) < 0:
+        return None
+    loads: Any = sum(getattr(view.sample, metric) for metric in metrics)
+    return Gauge(sum(amounts), float(loads[loads >= 0].max()), metrics, row, has_limit=False)
+
+
+def quiet(_world: object, _record: object) -> Tone:
+    """Return the color of a column that matters less than those beside it."""
+    return Ink.MUTED

@@ -16,7 +16,6 @@ from PySide6.QtGui import (
     QPainter,
     QPaintEvent,
     QResizeEvent,
-    QShowEvent,
 )
 from PySide6.QtWidgets import (
     QAbstractItemView,
@@ -28,7 +27,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.values.marks import MARK
 from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
-from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, remembered_number, written_together
+from hvgui.gui.style.settings import remember, remembered_number, written_together
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import (
@@ -42,6 +41,7 @@ from hvgui.gui.tables.cells import (
     runs_of,
     selected_spans,
 )
+from hvgui.gui.tables.column_choices import apply_choices, remember_choices, remembered_choices
 from hvgui.gui.tables.table_model import Column, TableModel
 from hvgui.gui.widgets.controls import popup_menu, with_name
 
@@ -72,6 +72,7 @@ class TableView(QTreeView):
         self._model = model
         kind = model.kind
         with_name(self, model.name, tr(kind.rows))
+        self.setHeader(self._new_header())
         LargeSelection(self, model, model)
         self.setModel(model)
         self.setRootIsDecorated(False)
@@ -85,12 +86,10 @@ class TableView(QTreeView):
             self.setDragEnabled(True)
             self.setDragDropMode(QAbstractItemView.DragDropMode.DragOnly)
         self.setFrameShape(QTreeView.Shape.NoFrame)
-        self._may_widen = remembered_bytes(f"tables/{kind.id}/header").isEmpty()
-        """Whether columns may still be widened to fit their text."""
         self._lent: dict[int, int] = {}
         """By how many pixels each column is narrower, in favor of the one that takes the rest."""
         self._prepare_header()
-        self._cells = CellDelegate(model, self)
+        self._cells = self._new_delegate()
         self._painted: list[tuple[int, int, int]] = []
         """The columns that `drawRow` paints."""
         self.setItemDelegate(self._cells)
@@ -104,11 +103,15 @@ class TableView(QTreeView):
         # Qt keeps rows selected that a filter hides, without a signal. Commands must not act on hidden objects.
         model.layoutChanged.connect(self._emit_chosen)
         model.modelReset.connect(self._emit_chosen)
-        model.layoutChanged.connect(self._widen_columns)
-        model.modelReset.connect(self._widen_columns)
-        model.modelReset.connect(self._make_room_for_marks)
+        model.modelReset.connect(self._fit_new_rows)
         self.activated.connect(self._emit_opened)
         self.clicked.connect(self._emit_pressed)
+
+    def _new_header(self) -> QHeaderView:
+        return self.header()
+
+    def _new_delegate(self) -> CellDelegate:
+        return CellDelegate(self._model, self)
 
     # Selection
 
@@ -264,13 +267,19 @@ class TableView(QTreeView):
     def keep_settings(self) -> None:
         """Save columns, widths and sort order."""
         self._restore_lent_width()
-        setting = f"tables/{self._model.kind.id}"
         with written_together():
-            remember(f"{setting}/header", self.header().saveState())
-            remember(f"{setting}/letter", self._char_width)
+            remember_choices(self._model.kind, self.header())
             for number, column in enumerate(self._model.columns):
-                remember(f"{setting}/columns/{column.id}", not self.isColumnHidden(number))
-        self._lend_width()
+                if letters := self._letters_to_keep(number):
+                    remember(self._width_key(column), letters)
+        self._fit_columns()
+
+    def _width_key(self, column: Column) -> str:
+        return f"tables/{self._model.kind.id}/letters/{column.id}"
+
+    def _letters_to_keep(self, number: int) -> float:
+        """Return the width of a column in characters, or 0 if it needn't be saved."""
+        return self.columnWidth(number) / self._char_width
 
     def _prepare_header(self) -> None:
         kind = self._model.kind
@@ -286,23 +295,15 @@ class TableView(QTreeView):
         for number, column in enumerate(kind.columns):
             title = tr(column.title) if column.title else ""
             title_width = header.fontMetrics().horizontalAdvance(title) + 32
-            self.setColumnWidth(number, max(column.width * char_width, title_width))
+            kept_width = round(remembered_number(self._width_key(column)) * char_width)
+            self.setColumnWidth(number, kept_width or max(column.width * char_width, title_width))
             if column.takes_rest:
                 header.setSectionResizeMode(number, QHeaderView.ResizeMode.Stretch)
         if kind.can_sort:
             header.setSortIndicatorClearable(kind.sorted_by is None)
             header.setSortIndicator(-1 if kind.sorted_by is None else kind.sorted_by, _ASCENDING)
-            self.setSortingEnabled(True)
-        state = remembered_bytes(f"tables/{kind.id}/header")
-        if not state.isEmpty():
-            header.restoreState(state)
-            self._char_width = max(1, round(remembered_number(f"tables/{kind.id}/letter", char_width)))
-            if kind.sorted_by is None:
-                header.setSortIndicator(-1, _ASCENDING)
-        for number, column in enumerate(kind.columns):
-            is_visible = remembered_flag(f"tables/{kind.id}/columns/{column.id}", column.shown)
-            self.setColumnHidden(number, not is_visible)
-        self._follow_font()
+        apply_choices(kind, header, remembered_choices(kind))
+        self.setSortingEnabled(kind.can_sort)
 
     def changeEvent(self, event: QEvent) -> None:
         super().changeEvent(event)
@@ -322,9 +323,9 @@ class TableView(QTreeView):
                 # A hidden column doesn't tell its width.
                 letters = self.columnWidth(number) / before or column.width
                 self.setColumnWidth(number, round(letters * self._char_width))
-            self._lend_width()
+            self._fit_columns()
 
-    def _lend_width(self) -> None:
+    def _fit_columns(self) -> None:
         """Shrink the columns that allow it, from the left, until the one that takes the rest has its width."""
         visible = {
             number: column for number, column in enumerate(self._model.columns) if not self.isColumnHidden(number)
@@ -346,31 +347,13 @@ class TableView(QTreeView):
             number, lent = self._lent.popitem()
             self.setColumnWidth(number, self.columnWidth(number) + lent)
 
-    def showEvent(self, event: QShowEvent) -> None:
-        super().showEvent(event)
-        self._widen_columns()
-
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
         if event.size().width() != event.oldSize().width():
             self._restore_lent_width()
-            self._lend_width()
-        self._widen_columns()
+            self._fit_columns()
 
-    def _widen_columns(self) -> None:
-        """When the first rows appear, widen columns whose texts are cut off while there is room beside the last one."""
-        room = self.viewport().width() - self.header().length()
-        if not self._may_widen or room <= 0 or not self._model.rowCount() or not self.isVisible():
-            return
-        self._may_widen = False
-        for number in range(len(self._model.columns)):
-            if not self.isColumnHidden(number):
-                more = min(room, self._wanted_width(number) - self.columnWidth(number))
-                if more > 0:
-                    self.setColumnWidth(number, self.columnWidth(number) + more)
-                    room -= more
-
-    def _make_room_for_marks(self) -> None:
+    def _fit_new_rows(self) -> None:
         """Widen the columns with assumed values for the whole mark, if there is a column that can give way."""
         columns = self._model.columns
         if not any(column.takes_rest for column in columns):
@@ -392,18 +375,29 @@ class TableView(QTreeView):
             width = max(width, self.fontMetrics().horizontalAdvance(cell.text) + _TEXT_PADDING + icon_width)
         return width
 
+    def column_choices(self) -> tuple[tuple[int, str, bool], ...]:
+        """Return the number and title of each column but the first, and whether it's visible."""
+        return tuple(
+            (number, tr(column.title or column.explanation), not self.isColumnHidden(number))
+            for number, column in enumerate(self._model.columns)
+            if number
+        )
+
+    def toggle_column(self, number: int) -> None:
+        """Show a hidden column, or hide a visible one."""
+        self._restore_lent_width()
+        self.setColumnHidden(number, not self.isColumnHidden(number))
+        self.keep_settings()
+
     def _choose_columns(self, position: QPoint) -> None:
         menu = popup_menu(self)
-        for number, column in enumerate(self._model.columns):
-            action = menu.addAction(tr(column.title or column.explanation))
+        for number, title, is_visible in self.column_choices():
+            action = menu.addAction(title)
             action.setCheckable(True)
-            action.setChecked(not self.isColumnHidden(number))
-            action.setEnabled(number != 0)
+            action.setChecked(is_visible)
             action.setData(number)
-        menu.triggered.connect(self._toggle_column)
+        menu.triggered.connect(self._on_column_chosen)
         menu.popup(self.header().mapToGlobal(position))
 
-    def _toggle_column(self, action: QAction) -> None:
-        self._restore_lent_width()
-        self.setColumnHidden(action.data(), not action.isChecked())
-        self.keep_settings()
+    def _on_column_chosen(self, action: QAction) -> None:
+        self.toggle_column(action.data())

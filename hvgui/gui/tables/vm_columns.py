@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
@@ -21,29 +23,59 @@ from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolat
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.network import connections_of
 from hvgui.gui.model.labels.releases import version_text
-from hvgui.gui.model.labels.states import MEMORY_STATES, percent, size_or_dash
+from hvgui.gui.model.labels.states import MEMORY_STATES, PHASES, part_of, percent, size_or_dash
 from hvgui.gui.model.labels.vms import (
     conflict_in_short,
+    has_passes,
     is_last_known,
     node_name,
     vm_activity,
     vm_status,
 )
+from hvgui.gui.model.migration import share_done
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.vm_facts import VM_FACTS, FactValue
 from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.look_columns import RowLooks
-from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, sampled
+from hvgui.gui.tables.table_model import GRAPH_EXPLANATION, Column, LiveNumber, Number, TableKind, quiet, sampled
 
 _LOOKS = RowLooks(lambda vm: vm_ref(vm.id))
+_BUSY_SHARE = 0.9
 _RATING_OF_MEMORY_STATUS = {MemoryStatus.LOW: Rating.WARNING, MemoryStatus.WARNING: Rating.BAD}
 
 
-def _state_tint(view: ClusterView, vm: VirtualMachine) -> Tone | None:
+def _state(view: ClusterView, vm: VirtualMachine) -> str:
+    """Return the state with what matters most beside it. The tooltip has the rest."""
     look = _LOOKS.of(view, vm)
-    return look.trouble or look.state_tone
+    task = _task_of(view, vm)
+    if task is None or look.remark:
+        return look.text
+    if task.kind.is_migration and task.state is TaskState.RUNNING:
+        return tr("To {node}", node=node_name(view.cluster, task.target))
+    phase = tr(PHASES[task.phase])
+    if look.state_rating is Rating.IN_PROGRESS:  # A state such as Starting says it already.
+        return look.state
+    return tr("{state}, {remark}", state=look.state, remark=phase[0].lower() + phase[1:])
+
+
+def _state_in_full(view: ClusterView, vm: VirtualMachine) -> str:
+    return ". ".join(dict.fromkeys(filter(None, (vm_status(view.cluster, vm), _status_text(view, vm)))))
+
+
+def _task_of(view: ClusterView, vm: VirtualMachine) -> Task | None:
+    return None if vm.task is None else view.cluster.tasks.get(vm.task)
+
+
+def _move_per_mille(view: ClusterView, vm: VirtualMachine) -> int | None:
+    task = _task_of(view, vm)
+    if task is None or not task.kind.is_migration or task.state is not TaskState.RUNNING:
+        return None
+    if not has_passes(task):  # A real node that lacks the counters doesn't tell how far it is.
+        return None
+    return round(1000 * share_done(view, task))
 
 
 def _status_text(view: ClusterView, vm: VirtualMachine) -> str:
@@ -65,6 +97,66 @@ def _sampled(view: ClusterView, vm: VirtualMachine, column: str) -> float | None
     if vm.state.holds_memory:
         return sampled(view, column, vm.id)
     return None
+
+
+def _cpu_share(view: ClusterView, vm: VirtualMachine) -> float | None:
+    return _sampled(view, vm, "vm_cpu_share")
+
+
+def _cpu_gauge(view: ClusterView, vm: VirtualMachine) -> Gauge | None:
+    share = sampled(view, "vm_cpu_share", vm.id)
+    return None if share < 0 else Gauge(share, 1.0, ("vm_cpu_share",), vm.id)
+
+
+def _cpu_tint(view: ClusterView, vm: VirtualMachine) -> Tone | None:
+    return Rating.WARNING if sampled(view, "vm_cpu_share", vm.id) >= _BUSY_SHARE else None
+
+
+class _MemoryInUse(NamedTuple):
+    demand_bytes: float | None
+    """None: it's unknown. A stand-in would put its mark on the assigned memory too."""
+    assigned_bytes: float
+
+    def text(self) -> str:
+        if self.demand_bytes is None:
+            return tr("{size} assigned", size=format_bytes(self.assigned_bytes))
+        return part_of(self.demand_bytes, self.assigned_bytes)
+
+    def order(self) -> float:
+        return self.demand_bytes or self.assigned_bytes
+
+
+def _memory_in_use(view: ClusterView, vm: VirtualMachine) -> _MemoryInUse | None:
+    assigned_bytes = _assigned_bytes(view, vm)
+    if assigned_bytes is None:
+        return None
+    demand_bytes = _demand(view, vm)
+    if demand_bytes is None or demand_bytes <= 0 or is_sample_assumed(view.cluster, vm, *MEMORY_DEMAND):
+        return _MemoryInUse(None, assigned_bytes)
+    return _MemoryInUse(demand_bytes, assigned_bytes)
+
+
+def _memory_gauge(view: ClusterView, vm: VirtualMachine) -> Gauge | None:
+    memory = _memory_in_use(view, vm)
+    if memory is None or memory.demand_bytes is None:
+        return None
+    return Gauge(memory.demand_bytes, memory.assigned_bytes)
+
+
+def _memory_in_use_tint(view: ClusterView, vm: VirtualMachine) -> Tone | None:
+    tint = _memory_tint(view, vm)
+    return tint if tint is not None and _memory_gauge(view, vm) is not None else None
+
+
+def _memory_tip(view: ClusterView, vm: VirtualMachine) -> str:
+    text = VM_TABLE.column("memory").written(view, vm)
+    if _memory_in_use_tint(view, vm) is None:
+        return text
+    return tr("{memory}. Memory status: {status}", memory=text, status=_memory_status_text(view, vm))
+
+
+def _disk_bytes(_view: ClusterView, vm: VirtualMachine) -> int | None:
+    return sum(disk.size_bytes for disk in vm.disks) or None
 
 
 def _assigned_bytes(view: ClusterView, vm: VirtualMachine) -> float | None:
@@ -111,7 +203,7 @@ def _sample_rests_on(*inputs: Input) -> Callable[[ClusterView, VirtualMachine], 
     return lambda view, vm: is_sample_assumed(view.cluster, vm, *inputs)
 
 
-def _fact_column(column_id: str, field: str, width: int, explanation: str = "", *, shown: bool = False) -> Column:
+def _fact_column(column_id: str, field: str, width: int, explanation: str = "") -> Column:
     fact = VM_FACTS[field]
     return Column(
         column_id,
@@ -122,7 +214,7 @@ def _fact_column(column_id: str, field: str, width: int, explanation: str = "", 
         _fact_order,
         numeric=fact.unit is not None,
         live=fact.is_live,
-        shown=shown,
+        shown=False,
         tint=lambda view, vm: fact.of(view, vm).tint,
         explanation=explanation,
     )
@@ -173,27 +265,59 @@ VM_TABLE = TableKind(
             "name",
             "Name",
             ClusterView.vm_label,
-            18,
+            16,
             order=name_key,
             icon=_LOOKS.icon,
             is_name=True,
         ),
-        Column("state", "State", lambda view, vm: vm_status(view.cluster, vm), 17, tint=_state_tint),
-        Column("owner", "Owner node", lambda view, vm: node_name(view.cluster, vm.owner), order=name_key),
+        Column(
+            "state",
+            "State",
+            _state,
+            20,
+            tint=_LOOKS.tint_with_remark,
+            per_mille=_move_per_mille,
+            tip=_state_in_full,
+        ),
+        Column(
+            "owner",
+            "Owner node",
+            lambda view, vm: node_name(view.cluster, vm.owner),
+            10,
+            order=name_key,
+            is_name=True,
+        ),
         Column(
             "doing",
             "Status",
             _status_text,
             24,
+            shown=False,
             explanation="The task in progress, with its progress, or the reason why the virtual machine is waiting.",
         ),
         LiveNumber(
             "cpu",
             "CPU usage",
-            lambda view, vm: _sampled(view, vm, "vm_cpu_share"),
-            10,
+            _cpu_share,
+            6,
             percent,
+            tint=_cpu_tint,
+            explanation=GRAPH_EXPLANATION,
             is_assumed=_sample_rests_on(Input.CPU_LOAD),
+            gauge=_cpu_gauge,
+        ),
+        LiveNumber(
+            "memory",
+            "Memory in use",
+            _memory_in_use,
+            13,
+            _MemoryInUse.text,
+            _MemoryInUse.order,
+            tint=_memory_in_use_tint,
+            tip=_memory_tip,
+            explanation="What the guest needs of its assigned memory.",
+            is_assumed=_sample_rests_on(Input.VM_MEMORY),
+            gauge=_memory_gauge,
         ),
         LiveNumber(
             "assigned",
@@ -201,6 +325,7 @@ VM_TABLE = TableKind(
             _assigned_bytes,
             15,
             format_bytes,
+            shown=False,
             is_assumed=_sample_rests_on(Input.VM_MEMORY),
         ),
         LiveNumber(
@@ -209,6 +334,7 @@ VM_TABLE = TableKind(
             _demand,
             14,
             size_or_dash,
+            shown=False,
             explanation="Memory that the guest needs, without the Dynamic Memory buffer.",
             is_assumed=_sample_rests_on(*MEMORY_DEMAND),
         ),
@@ -218,6 +344,7 @@ VM_TABLE = TableKind(
             _memory_status_text,
             14,
             live=True,
+            shown=False,
             tint=_memory_tint,
             explanation="OK, Low or Warning, depending on how much of the Dynamic Memory buffer is available.",
             is_assumed=_sample_rests_on(*MEMORY_DEMAND),
@@ -232,8 +359,8 @@ VM_TABLE = TableKind(
             explanation="Memory demand as a percentage of assigned memory. At 100 %, both are equal.",
             is_assumed=_sample_rests_on(*MEMORY_DEMAND),
         ),
-        _fact_column("uptime", "uptime", 18, "On a real cluster, a live migration can reset it.", shown=True),
-        _fact_column("ip", "ip", 18, "What the guest reports through its integration services.", shown=True),
+        _fact_column("uptime", "uptime", 18, "On a real cluster, a live migration can reset it."),
+        _fact_column("ip", "ip", 18, "What the guest reports through its integration services."),
         _fact_column("heartbeat", "heartbeat", 18, "Whether the guest answers its host."),
         _fact_column("vlan", "vlan", 12),
         _fact_column("checkpoints", "checkpoints", 12),
@@ -256,7 +383,16 @@ VM_TABLE = TableKind(
             shown=False,
             is_assumed=_rests_on(Input.VM_MEMORY),
         ),
-        Column("storage", "Storage", storage_of, 16, shown=False),
+        Number(
+            "disks",
+            "Disks",
+            _disk_bytes,
+            7,
+            format_bytes,
+            explanation="The size of its disks, as the guest sees them.",
+            is_assumed=_rests_on(Input.DISK_SIZES),
+        ),
+        Column("storage", "Storage", storage_of, 10, tint=quiet),
         Column("site", "Site and rack", lambda view, vm: site_text(view.cluster, vm), 16, shown=False),
         Column("switch", "Virtual switch", lambda view, vm: connections_of(view.cluster, vm), 22, shown=False),
         Column("clients", "Clients", lambda view, vm: clients_of(view.cluster, vm), 22, shown=False),

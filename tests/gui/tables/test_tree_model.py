@@ -284,8 +284,9 @@ def test_running_vm_without_its_network_is_not_shown_as_healthy(
         assert [(tile.state, tile.tone) for tile in tiles if tile.vm == vm.id] == [(text, tint)]
         assert state_line(office_facts, vm_ref(vm.id)).state.startswith("No network") is not is_up
         assert columns["doing"].value(office_facts, vm) == text
-        assert columns["state"].tint(office_facts, vm) == tint
-        assert ("no network" in _of_vms(office_facts, group).text) is not is_up
+        assert columns["state"].tint(office_facts, vm) == (tint or Ink.MUTED)
+        assert columns["state"].value(office_facts, vm) == ("Running" if is_up else "Running, no network")
+        assert (f"{vm.name}: No network." in _of_vms(office_facts, group).words) is not is_up
 
 
 @pytest.mark.usefixtures("qapp")

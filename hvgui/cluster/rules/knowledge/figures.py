@@ -36,7 +36,7 @@ say so once, among their assumptions.
 """
 NOTE_BEGINNING = "Times and loads here rest on assumed values"
 
-_LOADS = (Input.CPU_LOAD, Input.MEMORY_DEMAND, Input.DISK_LOAD)
+_LOADS = (Input.CPU_LOAD, Input.MEMORY_DEMAND, Input.DISK_LOAD, Input.NETWORK_LOAD)
 _OF_VMS = (Input.VM_MEMORY, Input.VM_PROCESSORS, Input.DISK_SIZES, *_LOADS)
 _OF_NODES = (Input.NODE_MEMORY, Input.NODE_PROCESSORS)
 

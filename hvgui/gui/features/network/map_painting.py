@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QFontMetrics, QPainter, QPixmap
 
@@ -25,7 +23,7 @@ from hvgui.gui.features.network.map_layout import GUTTER, Machine, MapLayout, ra
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import heartbeat_rows
 from hvgui.gui.model.labels.network import is_link_unread, partition_text, role_of
-from hvgui.gui.model.labels.states import metric_value
+from hvgui.gui.model.link_traffic import Traffic
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
 from hvgui.gui.model.terms import is_simulated
@@ -45,20 +43,6 @@ _MACHINES = {
 
 
 PIECE_GAP = 14.0
-
-
-@dataclass(frozen=True)
-class Traffic:
-    """A link's current traffic. Negative values mean that it isn't known yet."""
-
-    sent_bytes_per_second: float
-    received_bytes_per_second: float
-
-    def share_of(self, link: Link) -> float:
-        """Return the busier direction as a share of the link's capacity, 0..1."""
-        busiest = max(self.sent_bytes_per_second, self.received_bytes_per_second, 0.0)
-        carries = link.goodput_bytes_per_second
-        return min(1.0, busiest / carries) if carries > 0.0 else 0.0
 
 
 UNKNOWN_TRAFFIC = Traffic(-1.0, -1.0)
@@ -205,20 +189,6 @@ class MapPainter:
         if node in self._not_receiving:
             self._painter.drawPixmap(place.topRight() + QPointF(-24, 5), pixmap("heartbeat", Rating.BAD, 16))
             self._paint_cross(place.topRight() + QPointF(-16, 13), scheme.bad)
-
-
-def traffic_of(cluster_view: ClusterView) -> dict[LinkKey, Traffic]:
-    """Return the traffic of every link from the latest sample."""
-    sample = cluster_view.sample
-    # A sample from before a server was added or removed refers to other links.
-    if sample is not None and len(sample.link_sent_bytes_per_second) != len(cluster_view.cluster.links):
-        sample = None
-    sent = sample.link_sent_bytes_per_second if sample is not None else None
-    received = sample.link_received_bytes_per_second if sample is not None else None
-    return {
-        key: Traffic(metric_value(sent, row), metric_value(received, row))
-        for row, key in enumerate(sorted(cluster_view.cluster.links))
-    }
 
 
 def _speed_tone(link: Link) -> Tone:

@@ -14,15 +14,14 @@ from hvgui.gui.features.network.map_layout import MapLayout, lay_out
 from hvgui.gui.features.network.map_painting import (
     UNKNOWN_TRAFFIC,
     MapPainter,
-    Traffic,
     link_text,
     network_text,
     node_text,
-    traffic_of,
 )
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.network import is_link_unread
 from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.link_traffic import Traffic, traffic_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, ScrollArea, hbox, vbox

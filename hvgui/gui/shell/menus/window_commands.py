@@ -176,6 +176,20 @@ def _sort_by(table: TableView, number: int, _context: CommandContext) -> None:
     table.sort_by(number)
 
 
+def _columns(context: CommandContext) -> tuple[MenuEntry, ...]:
+    table = _visible_list(context)
+    if table is None:
+        return ()
+    return tuple(
+        MenuEntry(title, partial(_toggle_column, table, number), checked=is_visible)
+        for number, title, is_visible in table.column_choices()
+    )
+
+
+def _toggle_column(table: TableView, number: int, _context: CommandContext) -> None:
+    table.toggle_column(number)
+
+
 def _no_sort(context: CommandContext) -> str:
     return "" if _sorts(context) else tr("Open a list that can be sorted first.")
 
@@ -468,6 +482,14 @@ VIEW_COMMANDS = (
         choices=_sorts,
         reason=_no_sort,
         explanation="Sorts the visible list. Select the same column again to reverse the order.",
+    ),
+    Command(
+        "view.columns",
+        "Columns",
+        VIEW_MENU,
+        choices=_columns,
+        reason=_no_list,
+        explanation="Shows or hides a column of the visible list.",
     ),
     Command(
         "view.export-list",

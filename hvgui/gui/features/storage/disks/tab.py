@@ -7,6 +7,7 @@ from functools import partial
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QWidget
 
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.commands.availability import verdict
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
@@ -19,7 +20,7 @@ from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox
 _BUTTONS = ("vm.add-disk", "vm.expand-disk", "disk.remove", "vm.disk-management")
 
 
-class DisksTab(QWidget):
+class DisksTab(PageGround):
     """The Disks tab. Its buttons act on the VM that is shown, also while one of its disks is selected."""
 
     def __init__(self, table: TableView, parent: QWidget) -> None:
@@ -33,7 +34,7 @@ class DisksTab(QWidget):
         for command_id in _BUTTONS:
             command = commands[command_id]
             self._buttons[command] = push_button(tr(command.title), command_id, partial(self._run, command))
-        row = hbox(*self._buttons.values(), spring(), margins=(8, 6, 8, 6), spacing=8)
+        row = hbox(*self._buttons.values(), spring(), margins=(16, 0, 16, 8), spacing=8)
         self.setLayout(vbox(row, (table, 1), margins=0, spacing=0))
 
     def update_buttons(self, context: CommandContext, vm: Ref) -> None:

@@ -1,0 +1,71 @@
+"""The subtitle of a list, which counts its objects by their state."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.looks.any_object import look_of
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.translate import counted, tr
+
+VM_GROUPS = (Kind.SERVICES, Kind.FOLDER, Kind.SEARCH)
+MEMBER_COUNTS = {
+    Kind.NODES: ("{count} node", "{count} nodes"),
+    Kind.PLACE: ("{count} node", "{count} nodes"),
+    Kind.VOLUMES: ("{count} volume", "{count} volumes"),
+    Kind.STORAGE: ("{count} LUN", "{count} LUNs"),
+    Kind.NETWORKS: ("{count} network", "{count} networks"),
+    Kind.SWITCHES: ("{count} virtual switch", "{count} virtual switches"),
+}
+
+
+def members_of(view: ClusterView, ref: Ref) -> list[Ref]:
+    """Return the objects of a group, which are the rows of the first table on its page."""
+    _, rows_of = PAGES[ref.kind].tables[0]
+    return list(rows_of(ref, view))
+
+
+def counts_text(view: ClusterView, ref: Ref) -> str:
+    """Return `61 running, 1 moving, 2 off` or `4 nodes up`. Empty for a group without objects."""
+    if ref.kind is Kind.SERVICES:
+        return _of_all_vms(view)
+    if ref.kind in VM_GROUPS:
+        return _listed(view.vm_counts.of(view.vms_in(ref)))
+    if ref.kind not in MEMBER_COUNTS:
+        return ""
+    counts = Counter(_state_of(view, member) for member in members_of(view, ref))
+    if not counts:
+        return ""
+    total_text = counted(counts.total(), *MEMBER_COUNTS[ref.kind])
+    if len(counts) == 1:
+        return f"{total_text} {_in_sentence(*counts)}"
+    return f"{total_text}: {_listed(counts)}"
+
+
+def _of_all_vms(view: ClusterView) -> str:
+    text = _listed(view.vm_counts.of())
+    if not source_of(view.cluster, Topic.VMS).is_stand_in:
+        return text
+    if text:
+        return tr("{counts}. Not all VMs were read.", counts=text)
+    return tr("The VMs weren't read.")
+
+
+def _state_of(view: ClusterView, member: Ref) -> str:
+    look = look_of(view.cluster, member)
+    if member.kind is Kind.VOLUME:  # Its remark is about its space, and "direct" needs the column's title.
+        return tr("Online") if look.has_usual_state else look.short_state or look.state
+    return look.brief
+
+
+def _listed(counts: Counter[str]) -> str:
+    by_size = sorted(counts, key=lambda state: (-counts[state], state))
+    return ", ".join(f"{counts[state]:,} {_in_sentence(state)}" for state in by_size)
+
+
+def _in_sentence(state: str) -> str:
+    return state[:1].lower() + state[1:]

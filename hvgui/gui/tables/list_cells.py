@@ -1,0 +1,162 @@
+"""Paints the cells and the column titles of a list: wide margins, and a bar or a small graph before a figure."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QPointF, QRect, QRectF, Qt
+from PySide6.QtGui import QPainter, QPen, QPolygonF
+from PySide6.QtWidgets import QHeaderView, QWidget
+
+from hvgui.cluster.results.tones import Ink, Tone
+from hvgui.gui.cards.card_style import LEFT, RIGHT, current_style, faded, text_width, write
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.theme import colors
+from hvgui.gui.tables.cells import Area, Cell, CellDelegate, Gauge, Index, ink
+from hvgui.gui.tables.record_table import RecordTable
+
+if TYPE_CHECKING:
+    from hvgui.gui.tables.trends import Run
+
+MARGIN = 10
+"""On each side of a cell, so that a number never touches the next column."""
+GAUGE_INDENT = 12
+"""So that a gauge is nearer to its own figure than to the one before it."""
+GAUGE_GAP = 6
+MIN_GAUGE_WIDTH = 28
+_BAR_HEIGHT = 6
+_PROGRESS_WIDTH = 80
+_GRAPH_MARGIN = 4
+_ARROW_SIZE = 12
+_HEADROOM = 1.15
+"""A load without a limit stays below the top of its graph, where it would look like one that is at its limit."""
+
+
+class ListDelegate(CellDelegate):
+    """Paints the cells of a list."""
+
+    margin = MARGIN
+    row_padding = 11
+
+    def __init__(self, model: RecordTable, parent: QWidget) -> None:
+        from hvgui.gui.tables.trends import Trends  # noqa: PLC0415  brings numpy along
+
+        super().__init__(model, parent)
+        self._trends = Trends(model.world.bridge)
+        self.figure_widths: dict[int, int] = {}
+        """The room for the figure in each column with gauges. The gauge gets the rest."""
+
+    def paint_cell(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
+        cell = self._model.cell(index)
+        if cell is None:
+            return
+        if cell.gauge is not None:
+            figure_width = max(self.figure_widths.get(index.column(), 0), self.lettering.width(cell.text))
+            self._paint_gauge(painter, cell.gauge, cell.tint, area, figure_width)
+        elif cell.per_mille is not None:
+            area = self._paint_progress(painter, cell, area)
+        self.paint_label(painter, cell, area, chosen=chosen)
+
+    def _paint_progress(self, painter: QPainter, cell: Cell, area: Area) -> Area:
+        """Paint a bar after the text, and return what it leaves for the text."""
+        left, top, width, height = area
+        room = width - 2 * MARGIN - GAUGE_GAP - self.lettering.width(cell.text)
+        bar_width = min(_PROGRESS_WIDTH, max(MIN_GAUGE_WIDTH, room))
+        bar_left = left + width - MARGIN - bar_width
+        paint_bar(painter, (bar_left, top, bar_width, height), (cell.per_mille or 0) / 1000, Ink.ACCENT)
+        return left, top, width - bar_width - GAUGE_GAP + 1, height
+
+    def _paint_gauge(self, painter: QPainter, gauge: Gauge, tint: Tone | None, area: Area, figure_width: int) -> None:
+        left, top, width, height = area
+        width -= 2 * MARGIN + GAUGE_INDENT + GAUGE_GAP + figure_width
+        if width < MIN_GAUGE_WIDTH // 2:
+            return
+        area = (left + MARGIN + GAUGE_INDENT, top, width, height)
+        runs = self._trends.runs(gauge.metrics, gauge.row) if gauge.metrics else []
+        whole = gauge.whole
+        if not gauge.has_limit:
+            peaks = [max(values) for _, values in runs]
+            whole = _HEADROOM * max([whole, *peaks])
+        whole = whole or 1.0
+        if runs:
+            paint_graph(painter, area, runs, whole, tint or Ink.ACCENT)
+        else:
+            paint_bar(painter, area, gauge.amount / whole, tint or Ink.ACCENT)
+
+
+def paint_bar(painter: QPainter, area: Area, share: float, tone: Tone) -> None:
+    """Paint a bar in the middle of an area, and fill a share of it."""
+    left, top, width, height = area
+    scheme = colors()
+    radius = _BAR_HEIGHT / 2
+    bar = QRectF(left, top + (height - _BAR_HEIGHT) // 2, width, _BAR_HEIGHT)
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing, True)
+    if scheme.name == "contrast":
+        painter.setPen(ink(scheme.border))
+        painter.setBrush(Qt.BrushStyle.NoBrush)
+    else:
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(ink(scheme.border))
+    painter.drawRoundedRect(bar, radius, radius)
+    if share > 0:
+        bar.setWidth(max(radius, width * min(1.0, share)))
+        painter.setBrush(ink(scheme.of(tone)))
+        painter.drawRoundedRect(bar, radius, radius)
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
+
+
+def paint_graph(painter: QPainter, area: Area, runs: list[Run], whole: float, tone: Tone) -> None:
+    """Paint a line with the area below it. `whole` is the value at the top."""
+    left, top, width, height = area
+    bottom = top + height - _GRAPH_MARGIN
+    scale = (height - 2 * _GRAPH_MARGIN) / whole
+    color = ink(colors().of(tone))
+    painter.setBrush(faded(color, 0.18))
+    for places, values in runs:
+        points = zip(places, values, strict=True)
+        line = QPolygonF([QPointF(left + x * width, bottom - min(y, whole) * scale) for x, y in points])
+        ground = QPolygonF(line)
+        ground.append(QPointF(line.last().x(), bottom + 1))
+        ground.append(QPointF(line.first().x(), bottom + 1))
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.drawPolygon(ground)
+        # Only the line is smoothed, and it's one pixel wide. Anything else takes Qt several times as long.
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing, True)
+        painter.setPen(QPen(color, 1.0))
+        painter.drawPolyline(line)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
+
+
+class ListHeader(QHeaderView):
+    """Quiet titles that line up with the cells. The arrow of the sort order stands beside its title."""
+
+    def __init__(self, model: RecordTable, parent: QWidget) -> None:
+        super().__init__(Qt.Orientation.Horizontal, parent)
+        self._columns = model.columns
+        self.setSectionsClickable(True)
+
+    def title_width(self, number: int) -> int:
+        """Return the width that a column needs for its title."""
+        title_width = text_width(current_style(self.font()).small_bold, self._title(number))
+        return title_width + 2 * MARGIN + self._indent(number)
+
+    def _indent(self, number: int) -> int:
+        return 0 if self._columns[number].gauge is None else GAUGE_INDENT
+
+    def _title(self, number: int) -> str:
+        return str(self.model().headerData(number, Qt.Orientation.Horizontal))
+
+    def paintSection(self, painter: QPainter, rect: QRect, number: int) -> None:
+        style = current_style(self.font())
+        column = self._columns[number]
+        is_at_right = column.numeric and column.gauge is None
+        painter.fillRect(rect.left(), rect.bottom(), rect.width(), 1, style.border)
+        area = QRectF(rect.adjusted(MARGIN + self._indent(number), 0, -MARGIN, -1))
+        write(painter, area, self._title(number), style.small_bold, style.muted, RIGHT if is_at_right else LEFT)
+        if number != self.sortIndicatorSection():
+            return
+        title_end = min(self.title_width(number), rect.width() - 1) - MARGIN
+        left = rect.right() - title_end - _ARROW_SIZE if is_at_right else rect.left() + title_end + 1
+        is_ascending = self.sortIndicatorOrder() is Qt.SortOrder.AscendingOrder
+        arrow = pixmap("chevron-up" if is_ascending else "chevron-down", Ink.MUTED, _ARROW_SIZE)
+        painter.drawPixmap(left, rect.center().y() - _ARROW_SIZE // 2 + 1, arrow)
