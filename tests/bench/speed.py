@@ -24,7 +24,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from measuring import say, sized
-from workloads import FRAME_COMMANDS, JOB_COMMANDS, WINDOW_WORKLOADS, Figures
+from workloads import FRAME_COMMANDS, JOB_COMMANDS, LIST_ACTS, WINDOW_WORKLOADS, Figures
 
 TOP = Path(__file__).resolve().parents[2]
 PAGE = TOP / "resources" / "guide" / "8-reference" / "19-speed.md"
@@ -89,6 +89,7 @@ def table_rows(size: str) -> dict[str, Row]:
     small_failure, large_failure = ("site_failure", *small_site), ("site_failure", *large_site)
     start, clicks = ("start", pick(2, 1, 1)), ("clicks", large, *pick((), ("choose",), ()))
     frames = pick(100, 30, 2)
+    listed = ("list_frames", large, frames)
     capacity = ("capacity_command", pick("medium-business-3", "small-business", "small-business"))
     rows = ("capacity_rows", capacity[1])
     return {
@@ -175,6 +176,14 @@ def table_rows(size: str) -> dict[str, Row]:
             [
                 Line(f"{frames} frames of {job}, 80 VMs", ("job_frames", "todays-business", frames), command)
                 for job, command in FRAME_COMMANDS.items()
+            ],
+            turns=2,
+            baseline=FRAME_BASELINE,
+        ),
+        "list": Row(
+            [
+                Line(f"{frames} frames of a list of {large_vms} VMs, {words}", listed, act, times_as_fast=0.84)
+                for act, words in LIST_ACTS.items()
             ],
             turns=2,
             baseline=FRAME_BASELINE,

@@ -263,6 +263,44 @@ def _frames_of_job(app: Opened, command: str, subject: Ref, frames: int) -> floa
     return seconds
 
 
+def list_seconds(sample: str, frames: int) -> dict[str, float]:
+    """Return the main thread's processor time for this many frames of the list of VMs, on a laptop's screen.
+
+    `wheel` and `page` scroll by three rows and by a page. `update` has new measurements and a changed VM.
+    """
+    with Opened(sample) as app:
+        app.window.resize(1366, 728)
+        from hvgui.gui.model.cluster_view import Refresh  # noqa: PLC0415  early commits don't have it
+
+        panes = app.window.panes
+        panes.reveal(Ref(Kind.SERVICES))
+        _pause_and_settle(app)
+        app.bridge.session.set_speed(30.0)
+        app.bridge.session.play()
+        _awaited(app, lambda: app.bridge.time_ns >= min(frames, 60) * 10**9)  # By then, a graph has all its points.
+        _pause_and_settle(app)
+        table = panes.details.tables["vms"]
+        bar = table.verticalScrollBar()
+        vm = next(iter(app.bridge.cluster.vms))
+
+        def scroll(rows: int) -> None:
+            bar.setValue((bar.value() + rows) % (bar.maximum() + 1))
+
+        def update() -> None:
+            panes.cluster_view.refreshed.emit(Refresh(vms={vm}, metrics=True))
+
+        acts = {"wheel": lambda: scroll(3), "page": lambda: scroll(bar.pageStep()), "update": update}
+        return {name: _frames_of_list(app, act, frames) for name, act in acts.items()}
+
+
+def _frames_of_list(app: Opened, act: Callable[[], None], frames: int) -> float:
+    began = time.thread_time()
+    for _ in range(frames):
+        act()
+        app.application.processEvents()
+    return time.thread_time() - began
+
+
 def _has_forecast(dialog: QObject) -> bool:
     return hasattr(dialog, "job") and dialog.isVisible() and dialog.job.has_current_forecast
 

@@ -331,6 +331,18 @@ def job_frames(source: Path, name: str, frames: int) -> Figures:
     return {**seconds, "value": sum(seconds.values())}
 
 
+LIST_ACTS = {"wheel": "scrolling by three rows", "page": "scrolling by pages", "update": "new values"}
+
+
+def list_frames(source: Path, name: str, frames: int) -> Figures:
+    """Measure the list of VMs while it scrolls, and while its values change."""
+    from window_speed import list_seconds
+
+    sys.path.insert(0, str(source))
+    seconds = list_seconds(name, frames)
+    return {**seconds, "value": sum(seconds.values())}
+
+
 def clicks(source: Path, name: str, *parts: str) -> Figures:
     """Measure the longest hold of the main thread, among the clicks of `selection_speed.py`."""
     from selection_speed import PARTS, hold_seconds
@@ -365,7 +377,7 @@ SHORT_WORKLOADS = ("imported_forecasts",)
 """Their labs take ten times as long to build as the work takes, and one measurement varies by a third."""
 _COPIES = 9
 WINDOW_WORKLOADS = {
-    one.__name__: one for one in (start, skip_ahead, first_forecasts, capacity_rows, job_frames, clicks)
+    one.__name__: one for one in (start, skip_ahead, first_forecasts, capacity_rows, job_frames, list_frames, clicks)
 }
 """Each measures itself."""
 

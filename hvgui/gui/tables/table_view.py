@@ -289,7 +289,7 @@ class TableView(QTreeView):
         header.setStretchLastSection(False)
         header.setSectionsMovable(True)
         header.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
-        header.customContextMenuRequested.connect(self._choose_columns)
+        header.customContextMenuRequested.connect(self.choose_columns)
         header.setAccessibleName(tr("Columns of {table}", table=tr(kind.rows)))
         char_width = self._char_width = self._char_width_of_font()
         for number, column in enumerate(kind.columns):
@@ -375,29 +375,24 @@ class TableView(QTreeView):
             width = max(width, self.fontMetrics().horizontalAdvance(cell.text) + _TEXT_PADDING + icon_width)
         return width
 
-    def column_choices(self) -> tuple[tuple[int, str, bool], ...]:
-        """Return the number and title of each column but the first, and whether it's visible."""
-        return tuple(
-            (number, tr(column.title or column.explanation), not self.isColumnHidden(number))
-            for number, column in enumerate(self._model.columns)
-            if number
-        )
-
     def toggle_column(self, number: int) -> None:
         """Show a hidden column, or hide a visible one."""
         self._restore_lent_width()
         self.setColumnHidden(number, not self.isColumnHidden(number))
         self.keep_settings()
 
-    def _choose_columns(self, position: QPoint) -> None:
-        menu = popup_menu(self)
-        for number, title, is_visible in self.column_choices():
-            action = menu.addAction(title)
+    def choose_columns(self, position: QPoint | None = None) -> None:
+        """Open the menu that shows and hides columns, at a position in the header or below its first title."""
+        menu = popup_menu(self, "columns")
+        for number, column in enumerate(self._model.columns):
+            action = menu.addAction(tr(column.title or column.explanation))
             action.setCheckable(True)
-            action.setChecked(is_visible)
+            action.setChecked(not self.isColumnHidden(number))
+            action.setEnabled(number != 0)
             action.setData(number)
         menu.triggered.connect(self._on_column_chosen)
-        menu.popup(self.header().mapToGlobal(position))
+        header = self.header()
+        menu.popup(header.mapToGlobal(header.rect().bottomLeft() if position is None else position))
 
     def _on_column_chosen(self, action: QAction) -> None:
         self.toggle_column(action.data())

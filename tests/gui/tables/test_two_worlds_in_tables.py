@@ -26,7 +26,13 @@ def _cells(view: ClusterView, ref: Ref) -> Iterator[Shown]:
             model.storage = ref
         for record in map(model.record, rows(ref, view)):
             for column in kind.columns:
-                yield Shown(f"{kind.id} [{column.title}]", column.written(view, record))
+                place = f"{kind.id} [{column.title}]"
+                cell = column.cell(view, record)
+                assert "(assumed)" not in cell.text or cell.gauge is None, place
+                yield Shown(place, column.written(view, record))
+                # A picture can't have the mark, so it must be the same in both worlds.
+                yield Shown(f"{place} picture", str(cell.gauge))
+                yield Shown(f"{place} color", str(cell.tint))
 
 
 def _all_cells(inventory: Path) -> list[Shown]:

@@ -136,6 +136,9 @@ def test_every_page_has_its_status_line_at_the_same_place(user):
             user.until(lambda: not user.cluster.nodes[0].has_power)
         for ref in refs:
             select_object(user.app, ref)
+            if ref.kind in groups and line.isHidden():  # A list in which nothing is wrong has none.
+                assert ref.kind is not Kind.EVENTS
+                continue
             user.until(lambda: line.sentence.endswith("."))
             if _panes(user).details.tabs.count() > 1:
                 assert _places(user)[:2] == [tabs, usual_line], ref

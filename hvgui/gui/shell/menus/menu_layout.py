@@ -184,7 +184,7 @@ MENU_BAR: dict[str, Layout] = {
         "view.theme",
         _submenu("Text size", "closer", "view.larger-text", "view.smaller-text", "view.normal-text"),
         *("view.panes", "view.tasks", "view.next-pane", "view.previous-pane", "view.reset", LINE),
-        *("view.sort", "view.columns", "view.export-list", LINE, "view.expand", "view.collapse"),
+        *("view.sort", "view.export-list", LINE, "view.expand", "view.collapse"),
         _submenu("Folders and searches", Kind.FOLDER.icon, *_FOLDERS),
     ),
     command.VM_MENU: (*_VM, LINE, "new-vm.create"),

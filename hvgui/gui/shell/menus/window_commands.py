@@ -166,28 +166,19 @@ def _sorts(context: CommandContext) -> tuple[MenuEntry, ...]:
     table = _visible_list(context)
     if table is None:
         return ()
-    return tuple(
+    sorts = [
         MenuEntry(title, partial(_sort_by, table, number), checked=is_current)
         for number, title, is_current in table.sorts()
-    )
+    ]
+    return (*sorts, MenuEntry(tr("Choose columns..."), partial(_choose_columns, table))) if sorts else ()
 
 
 def _sort_by(table: TableView, number: int, _context: CommandContext) -> None:
     table.sort_by(number)
 
 
-def _columns(context: CommandContext) -> tuple[MenuEntry, ...]:
-    table = _visible_list(context)
-    if table is None:
-        return ()
-    return tuple(
-        MenuEntry(title, partial(_toggle_column, table, number), checked=is_visible)
-        for number, title, is_visible in table.column_choices()
-    )
-
-
-def _toggle_column(table: TableView, number: int, _context: CommandContext) -> None:
-    table.toggle_column(number)
+def _choose_columns(table: TableView, _context: CommandContext) -> None:
+    table.choose_columns()
 
 
 def _no_sort(context: CommandContext) -> str:
@@ -482,14 +473,6 @@ VIEW_COMMANDS = (
         choices=_sorts,
         reason=_no_sort,
         explanation="Sorts the visible list. Select the same column again to reverse the order.",
-    ),
-    Command(
-        "view.columns",
-        "Columns",
-        VIEW_MENU,
-        choices=_columns,
-        reason=_no_list,
-        explanation="Shows or hides a column of the visible list.",
     ),
     Command(
         "view.export-list",

@@ -1,0 +1,257 @@
+"""A list draws its figures, keeps their numbers, and remembers what the user has chosen."""
+
+from __future__ import annotations
+
+from functools import partial
+
+import numpy as np
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QStandardItemModel
+from PySide6.QtWidgets import QHeaderView
+
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.gui.details.list_counts import counts_text
+from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.model import vm_counts
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.style.settings import remember
+from hvgui.gui.tables import disk_growth, list_cells
+from hvgui.gui.tables.column_widths import WidthClaim, shared_widths
+from hvgui.gui.tables.object_list import ObjectList
+from hvgui.gui.tables.record_table import RecordTable
+from hvgui.gui.tables.trends import Trends
+from hvgui.gui.tables.vm_columns import VM_TABLE
+from scripted_session import sample
+
+VMS = Ref(Kind.SERVICES)
+COLUMNS = [column.id for column in VM_TABLE.columns]
+
+
+@pytest.fixture
+def new_list(qtbot, office_facts):
+    def build():
+        model = RecordTable(VM_TABLE, office_facts)
+        model.show_scope(partial(PAGES[Kind.SERVICES].tables[0][1], VMS))
+        model.set_shown(True)
+        view = ObjectList(model)
+        qtbot.addWidget(view)
+        view.resize(1100, 200)
+        view.show()
+        return view
+
+    return build
+
+
+@pytest.fixture
+def change(stand_in, office_bridge, office_facts):
+    def put(*records):
+        stand_in.put(*records)
+        office_bridge.tick()
+        office_facts.flush()
+
+    return put
+
+
+@pytest.fixture
+def measure(stand_in, office_bridge):
+    history_of(office_bridge)
+
+    def add(seconds, cpu_share=lambda _second: 0.25):
+        samples = [sample(second * NANOSECONDS, vms=25) for second in seconds]
+        shares = [np.full(25, cpu_share(second)) for second in seconds]
+        samples = tuple(replace(one, vm_cpu_share=share) for one, share in zip(samples, shares, strict=True))
+        stand_in.time_ns = samples[-1].time_ns
+        stand_in.say(samples=samples)
+        office_bridge.tick()
+
+    return add
+
+
+def _running(view):
+    return next(vm for vm in view.cluster.vms.values() if vm.is_running)
+
+
+def _cell(view, column, vm):
+    return VM_TABLE.column(column).cell(view, view.cluster.vms[vm.id])
+
+
+def _count_calls(monkeypatch, module, name):
+    calls = []
+    function = getattr(module, name)
+
+    def counted(*arguments):
+        calls.append(arguments)
+        return function(*arguments)
+
+    monkeypatch.setattr(module, name, counted)
+    return calls
+
+
+def _visible_ids(view):
+    numbers = sorted(range(len(COLUMNS)), key=view.header().visualIndex)
+    return [COLUMNS[number] for number in numbers if not view.isColumnHidden(number)]
+
+
+def test_bar_stands_in_until_there_is_history_and_only_visible_rows_get_a_graph(new_list, measure, monkeypatch):
+    graphs = _count_calls(monkeypatch, list_cells, "paint_graph")
+    bars = _count_calls(monkeypatch, list_cells, "paint_bar")
+    view = new_list()
+    measure([1])
+    view.grab()
+    bar_count = len(bars)
+    assert not graphs
+    bars.clear()
+    measure(range(2, 30))
+    view.grab()
+    assert 0 < len(graphs) <= view.viewport().height() // view.rowHeight(view.model().index(0, 0)) + 1 < 10
+    assert len(bars) == bar_count - len(graphs)
+
+
+def test_graph_has_the_last_ten_minutes_and_no_line_where_nothing_was_measured(office_bridge, measure):
+    trends = Trends(office_bridge)
+    measure(range(1, 900, 2), lambda second: 0.9 if second < 290 else 0.2)
+    ((places, values),) = trends.runs(("vm_cpu_share",), 3)
+    assert (places[0], places[-1]) == (0, 1)
+    assert values == pytest.approx([0.2] * len(values))
+    measure(range(901, 1100, 2), lambda second: np.nan if second < 1000 else 0.6)
+    (before, _), (after, values) = trends.runs(("vm_cpu_share",), 3)
+    assert after[0] - before[-1] == pytest.approx(0.2, abs=0.02)
+    assert values == pytest.approx([0.6] * len(values))
+    assert trends.runs(("vm_cpu_share",), 25) == []
+
+
+def test_only_trouble_has_color(office_facts, measure, change):
+    vm = _running(office_facts)
+    measure([1])
+    assert [_cell(office_facts, column, vm).tint for column in ("state", "cpu")] == [Ink.MUTED, None]
+    measure([2], lambda _second: 0.95)
+    assert _cell(office_facts, "cpu", vm).tint is Rating.WARNING
+    change(replace(vm, state=VmState.CRITICAL, assigned_bytes=0))
+    assert _cell(office_facts, "state", vm).tint is Rating.BAD
+    assert [_cell(office_facts, column, vm).gauge for column in ("cpu", "memory")] == [None, None]
+
+
+def test_export_sorting_and_screen_readers_keep_the_numbers(new_list, office_facts, measure, change):
+    vm = _running(office_facts)
+    change(replace(vm, assigned_bytes=8 * GIB, disks=(replace(vm.disks[0], size_bytes=9000 * GIB),)))
+    measure([0])
+    view = new_list()
+    view.sortByColumn(COLUMNS.index("disks"), Qt.SortOrder.DescendingOrder)
+    titles, first, *_ = view.written()
+    row = dict(zip(titles, first, strict=True))
+    assert (row["Name"], row["CPU usage"], row["Memory in use"]) == (vm.name, "25 %", "2.6 of 8 GB")
+    assert view.model().index(0, COLUMNS.index("memory")).data() == "2.6 of 8 GB"
+    assert _cell(office_facts, "memory", vm).gauge[:2] == pytest.approx((2.6 * GIB, 8 * GIB))
+
+
+def test_moving_vm_shows_its_target_and_its_progress(new_list, office_facts, change):
+    vm = _running(office_facts)
+    target = next(node for node in office_facts.cluster.nodes.values() if node.id != vm.owner)
+    task = Task(
+        id=1,
+        kind=TaskKind.LIVE_MIGRATION,
+        vm=vm.id,
+        source=vm.owner,
+        target=target.id,
+        asked_ns=0,
+        state=TaskState.RUNNING,
+        phase=Phase.COPYING,
+        pass_number=2,
+    )
+    change(task, replace(vm, task=task.id))
+    cell = _cell(office_facts, "state", vm)
+    assert (cell.text, cell.tint) == (f"To {target.name}", Rating.IN_PROGRESS)
+    assert 0 < cell.per_mille < 1000
+    index = new_list().model().index_of(vm_ref(vm.id)).siblingAtColumn(COLUMNS.index("state"))
+    assert index.data(Qt.ItemDataRole.AccessibleDescriptionRole) == f"Running. To {target.name}: pass 2"
+    assert "1 moving" in counts_text(office_facts, VMS)
+
+
+def test_subtitle_follows_changes_and_only_looks_at_those(office_facts, stand_in, change, monkeypatch):
+    running = office_facts.states[VmState.RUNNING]
+    assert counts_text(office_facts, VMS).startswith(f"{running} running, ")
+    asked = _count_calls(monkeypatch, vm_counts, "vm_status")
+    vm = _running(office_facts)
+    change(replace(vm, state=VmState.CRITICAL))
+    assert {f"{running - 1} running", "1 critical"} <= set(counts_text(office_facts, VMS).split(", "))
+    assert len(asked) == 1
+    stand_in.remove(vm.id)
+    change()
+    assert "critical" not in counts_text(office_facts, VMS)
+    assert counts_text(office_facts, Ref(Kind.NODES)) == "3 nodes up"
+
+
+def test_growth_of_a_volume_follows_its_disks_without_counting_for_each_paint(office_facts, change, monkeypatch):
+    cluster = office_facts.cluster
+    vm = _running(office_facts)
+    place = StoragePlace(vm.disks[0].volume)
+    counts = _count_calls(monkeypatch, disk_growth, "growth_ahead")
+
+    def shown():
+        return disk_growth.disk_growth_bytes(office_facts, cluster.volumes[place.volume])
+
+    assert shown() == shown() == growth_ahead(cluster, place)
+    assert len(counts) == 1
+    disk = replace(vm.disks[0], kind=DiskKind.DYNAMIC, size_bytes=900 * GIB, file_bytes=GIB)
+    change(replace(vm, disks=(disk,)))
+    before = shown()
+    assert before == growth_ahead(cluster, place) >= 899 * GIB
+    volume = cluster.volumes[place.volume]
+    grown = replace(vm, disks=(replace(disk, file_bytes=11 * GIB),))
+    change(grown, replace(volume, used_bytes=volume.used_bytes + 10 * GIB))
+    assert shown() == before - 10 * GIB
+
+
+def test_chosen_columns_their_order_and_a_dragged_width_are_remembered(new_list):
+    view = new_list()
+    view.toggle_column(COLUMNS.index("disks"))
+    view.toggle_column(COLUMNS.index("vlan"))
+    assert view.header().length() == view.viewport().width()
+    view.header().moveSection(COLUMNS.index("owner"), 1)
+    view.setColumnWidth(1, 90)
+    view.sortByColumn(COLUMNS.index("cpu"), Qt.SortOrder.DescendingOrder)
+    view.keep_settings()
+    again = new_list()
+    assert _visible_ids(again) == ["name", "owner", "state", "cpu", "memory", "vlan", "storage"]
+    assert again.columnWidth(1) == 90
+    assert again.header().sortIndicatorSection() == COLUMNS.index("cpu")
+    assert again.header().sortIndicatorOrder() is Qt.SortOrder.DescendingOrder
+
+
+def test_choices_of_the_last_release_survive_but_its_defaults_do_not(new_list):
+    model = QStandardItemModel(0, 28)
+    header = QHeaderView(Qt.Orientation.Horizontal)
+    header.setModel(model)
+    header.setSortIndicator(5, Qt.SortOrder.DescendingOrder)
+    remember("tables/vms/header", header.saveState())
+    untouched = {"doing": True, "uptime": True, "storage": False}
+    for column, is_visible in (untouched | {"owner": False, "vlan": True}).items():
+        remember(f"tables/vms/columns/{column}", is_visible)
+    for _start in range(2):
+        view = new_list()
+        assert _visible_ids(view) == ["name", "state", "cpu", "memory", "vlan", "disks", "storage"]
+        assert view.header().sortIndicatorSection() == COLUMNS.index("assigned")
+        view.keep_settings()
+
+
+_CLAIMS = st.builds(WidthClaim, st.integers(1, 99), st.integers(1, 300), st.integers(1, 300), st.integers(1, 30))
+
+
+@given(st.lists(_CLAIMS, min_size=1, max_size=9), st.integers(0, 2000))
+def test_columns_fill_the_room_and_none_gets_less_than_it_needs(claims, room):
+    widths = shared_widths(claims, room)
+    assert sum(widths) == max(room, sum(claim.least for claim in claims))
+    assert all(width >= claim.least for width, claim in zip(widths, claims, strict=True))
+    if room >= sum(max(claim.least, claim.whole) for claim in claims):
+        assert all(width >= claim.whole for width, claim in zip(widths, claims, strict=True))
