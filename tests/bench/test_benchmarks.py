@@ -135,6 +135,7 @@ def test_whole_table_replaces_the_one_in_the_guide(
     monkeypatch.setattr(speed, "unpack", lambda commit, _: Path(commit))
     monkeypatch.setattr(speed, "_python", lambda *_: "")
     figures = ("value", "hour", "lab", "elapsed", *speed.JOB_COMMANDS.values(), *speed.FRAME_COMMANDS.values())
+    figures += tuple(speed.LIST_ACTS)
     monkeypatch.setattr(speed, "run_job", lambda source, *_, **__: dict.fromkeys(figures, seconds[source]))
     speed.main(["--write", "--size", "full"])
     printed = capsys.readouterr().out

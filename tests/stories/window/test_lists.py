@@ -73,7 +73,7 @@ def test_default_columns_of_every_list_fit_a_laptop(qtbot, furnished):
 
 
 def test_lists_of_an_import_fit_with_their_marks(qtbot, furnished):
-    record = import_inventory(shipped_file("samples", "inherited-bad-night.json")).record
+    record = import_inventory(shipped_file("samples/inherited-bad-night.json")).record
     assert {"vms", "nodes", "volumes"} <= _check_lists(qtbot, furnished(record))
 
 
@@ -93,6 +93,7 @@ def test_keyboard_selects_rows_and_the_menu_bar_chooses_columns(qtbot, furnished
     app = furnished(sample("small-business"))
     select_object(app, Ref(Kind.SERVICES))
     view = app.window.panes.details.tables["vms"]
+    qtbot.keyClick(view, Qt.Key.Key_Home)
     qtbot.keyClick(view, Qt.Key.Key_End)
     assert view.chosen_rows() == view.model().rows[-1:]
     *_, entry = BY_ID["view.sort"].choices(app.window.context)
