@@ -98,7 +98,7 @@ class NewServerForm(FormPage):
                 san.name,
                 paths.get(san.id),
                 tr("{rate} per path", rate=format_rate(san.bytes_per_second)),
-                own_speed=tr("Same as the SAN"),
+                own_speed=tr("Full speed"),
             )
             for san in sans
         }
