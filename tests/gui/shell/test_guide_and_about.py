@@ -124,6 +124,7 @@ _BUTTONS = {
         "Automatic balancing...",
         "Try in the lab...",
         "More...",
+        "Change the question...",
     ),
 }
 """Buttons of dialogs that have no command."""
