@@ -1,13 +1,13 @@
-"""Every page and the four dialogs fit a laptop's screen, in the default fonts of common desktops."""
+"""The four dialogs fit a laptop's screen, in the default fonts of common desktops."""
 
 from __future__ import annotations
 
 import pytest
-from PySide6.QtWidgets import QDialog, QTabBar
+from PySide6.QtWidgets import QDialog
 
 from cut_text import cut_texts
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.model.objects import vm_ref
 from screens import LAPTOP, assert_on_screen, use_screen
 from user_actions import cluster_of, run_command, select_object, visible_widget
 
@@ -32,19 +32,6 @@ def assert_fits(qtbot, window):
 
     qtbot.wait_for_answers()
     qtbot.waitUntil(check)
-
-
-def test_every_page_fits(qtbot, laptop):
-    tabs_seen = 0
-    for ref in (Ref(Kind.CLUSTER), node_ref(0), vm_ref(0), Ref(Kind.VOLUME, 0)):
-        select_object(laptop, ref)
-        tabs = laptop.window.panes.details.findChild(QTabBar)
-        for index in range(tabs.count()):
-            if tabs.isTabVisible(index):
-                tabs.setCurrentIndex(index)
-                assert_fits(qtbot, laptop.window)
-                tabs_seen += 1
-    assert tabs_seen >= 10
 
 
 def test_four_dialogs_fit(qtbot, laptop):

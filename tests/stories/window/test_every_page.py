@@ -1,0 +1,92 @@
+"""Every tab of every kind of object fits a laptop's screen, has a large picture, and works by keyboard alone."""
+
+from __future__ import annotations
+
+import pytest
+
+from cut_text import cut_texts
+from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.features.health.parts import HealthPart
+from hvgui.gui.model.objects import Kind, Ref, link_ref, ref_of, tree_key
+from hvgui.gui.model.tree import Inventory
+from page_checks import out_of_reach, overflows, small_picture
+from screens import LAPTOP, assert_on_screen, use_screen
+from user_actions import cluster_of, select_object
+
+pytestmark = pytest.mark.thorough
+
+SAMPLE = "todays-business"
+SAMPLE_WITH_POOL = "hyperconverged"
+TITLE_BAR_PIXELS = 30
+
+
+@pytest.fixture
+def laptop(monkeypatch, each_font, request):
+    use_screen(monkeypatch, LAPTOP)
+    app = request.getfixturevalue("app")
+    app.window.resize(LAPTOP.width(), LAPTOP.height() - TITLE_BAR_PIXELS)
+    app.window.activateWindow()
+    return app
+
+
+def first_of_each_kind(app):
+    branches = Inventory(app.window.panes.cluster_view).branches()
+    keys = [tree_key(Ref(Kind.CLUSTER))]
+    for key in keys:
+        keys += branches.children(key)
+    refs = [*map(ref_of, keys), *(link_ref(*link) for link in cluster_of(app).links)]
+    return {ref.kind: ref for ref in reversed(refs) if ref.kind in PAGES}
+
+
+def pages_of(app, ref):
+    """Open each tab of an object and each part of Health, and yield its name."""
+    select_object(app, ref)
+    details = app.window.panes.details
+    for index in range(details.tabs.count()):
+        details.tabs.setCurrentIndex(index)
+        name = f"{ref.kind.name}, {details.tabs.tabText(index)}"
+        if details.shown_tab is not details.health:
+            yield name
+            continue
+        for part in HealthPart:
+            details.health.page.switch.buttons[part].click()
+            yield f"{name}, {part.value}"
+
+
+def assert_usable(qtbot, app, name):
+    panes = app.window.panes
+
+    def check():
+        assert_on_screen(app.window, LAPTOP)
+        faults = [*cut_texts(app.window), *overflows(panes.page), *small_picture(panes.page)]
+        faults += out_of_reach(panes.page, panes.inventory.tree)
+        assert faults == [], name
+
+    qtbot.wait_for_answers()
+    assert app.window.things_to_try.isVisible()
+    qtbot.waitUntil(check)
+
+
+def open_paused(qtbot, app, sample):
+    earlier = app.window.panes
+    app.window.services.open_sample(sample)
+    qtbot.waitUntil(lambda: app.window.panes not in (None, earlier) and app.bridge.pace.playing)
+    app.session.pause()
+    qtbot.waitUntil(lambda: not app.bridge.pace.playing)
+
+
+def test_every_page_fits_and_works_by_keyboard(qtbot, laptop):
+    # A folder and a saved search have the tabs of all VMs.
+    unseen = PAGES.keys() - {Kind.FOLDER, Kind.SEARCH}
+
+    def visit_unseen():
+        for kind, ref in first_of_each_kind(laptop).items():
+            if kind in unseen:
+                unseen.remove(kind)
+                for name in pages_of(laptop, ref):
+                    assert_usable(qtbot, laptop, name)
+
+    visit_unseen()
+    open_paused(qtbot, laptop, SAMPLE_WITH_POOL)
+    visit_unseen()
+    assert not unseen, "no sample has such an object"
