@@ -47,7 +47,6 @@ class WhatHappenedPage(PageGround):
         self._list_panel.setLayout(vbox(self.list, margins=1))
         self.detail = IncidentDetail(context, view, self)
         self.setLayout(hbox(self._list_panel, (self.detail, 1), margins=(16, 11, 16, 10), spacing=10))
-        self.setFocusProxy(self.list)
         self._growing = DeferredCall("grow the incident", self, self._follow_clock, REFRESH_MS)
         self.list.entry_chosen.connect(self._on_entry_chosen)
         view.happened_changed.connect(self._refresh_if_shown)
@@ -84,7 +83,10 @@ class WhatHappenedPage(PageGround):
         self.list.rows.show_entries(entries, moments_of(self._view))
         self.list.select(self._key)
         self.list.blockSignals(False)
-        self._list_panel.setVisible([entry.key for entry in entries] != [QUIET])
+        has_list = [entry.key for entry in entries] != [QUIET]
+        self._list_panel.setVisible(has_list)
+        # Tab would go to a proxy even while it's hidden, and never get past this page.
+        self.setFocusProxy(self.list if has_list else None)  # type: ignore[arg-type]  # None removes it
         self._show_selected()
         self._note_seen()
 
