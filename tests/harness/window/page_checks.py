@@ -20,7 +20,9 @@ from PySide6.QtWidgets import (
 
 from hvgui.gui.cards.graph_card import GraphCard
 from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.gui.features.health.finding_row import HealthRow
 from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.incident_chart import IncidentChartView
 
 MIN_PICTURE_PIXELS = 200
 _MAX_TAB_STOPS = 120
@@ -63,6 +65,8 @@ def small_picture(page: QWidget) -> Iterator[str]:
     """Yield the page's largest picture or graph if too little of it is in sight. Those on cards don't count."""
     pictures = [part for part in _shown(page) if isinstance(part, PaintedChart | Chart)]
     pictures = [part for part in pictures if not any(isinstance(above, GraphCard) for above in _ancestors(part))]
+    # The chart of an incident is a list of bars, and as high as its rows.
+    pictures = [part for part in pictures if not isinstance(part, IncidentChartView)]
     largest = max(pictures, key=_height_in_sight, default=None)
     if largest is not None and _height_in_sight(largest) < MIN_PICTURE_PIXELS:
         yield f"{_name(largest)} is only {_height_in_sight(largest)} pixels high"
@@ -73,7 +77,9 @@ def _is_control(widget: QWidget) -> bool:
         return widget.takes_input
     # The buttons and fields inside a control are worked with that control's keys.
     is_inner = any(isinstance(above, _CONTROLS) for above in _ancestors(widget))
-    return isinstance(widget, _CONTROLS) and not is_inner
+    # Up and Down select a finding, and Tab then reaches its buttons.
+    rows = (above for above in _ancestors(widget) if isinstance(above, HealthRow))
+    return isinstance(widget, _CONTROLS) and not is_inner and all(row.state.is_selected for row in rows)
 
 
 def _reached_by_keys(start: QWidget) -> set[QWidget] | None:
@@ -112,7 +118,7 @@ def out_of_reach(page: QWidget, start: QWidget) -> Iterator[str]:
     controls = [part for part in _shown(page) if part.isEnabled() and _is_control(part)]
     reached = _reached_by_keys(start)
     if reached is None:
-        yield f"Tab never gets past {_name(start.window().focusWidget())}"
+        yield f"Tab is caught in a circle with {_name(start.window().focusWidget())}"
         return
     for control in controls:
         if control not in reached and control.focusProxy() not in reached:

@@ -5,10 +5,13 @@ from __future__ import annotations
 import pytest
 
 from cut_text import cut_texts
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.model.objects import Kind, Ref, link_ref, ref_of, tree_key
 from hvgui.gui.model.tree import Inventory
+from hvgui.requests.nodes.failures import CrashNode
 from page_checks import out_of_reach, overflows, small_picture
 from screens import LAPTOP, assert_on_screen, use_screen
 from user_actions import cluster_of, select_object
@@ -75,6 +78,14 @@ def open_paused(qtbot, app, sample):
     qtbot.waitUntil(lambda: not app.bridge.pace.playing)
 
 
+def fail_a_node(qtbot, app):
+    """The cluster's pages then have the failure above them, and the events have an outage to show."""
+    app.bridge.submit(CrashNode(NodeId(0)))
+    qtbot.waitUntil(lambda: not cluster_of(app).nodes[NodeId(0)].has_power)
+    app.bridge.skip_to(app.bridge.time_ns + nanoseconds(30))
+    qtbot.waitUntil(lambda: app.window.panes.cluster_view.what_happened().outages)
+
+
 def test_every_page_fits_and_works_by_keyboard(qtbot, laptop):
     # A folder and a saved search have the tabs of all VMs.
     unseen = PAGES.keys() - {Kind.FOLDER, Kind.SEARCH}
@@ -86,6 +97,9 @@ def test_every_page_fits_and_works_by_keyboard(qtbot, laptop):
                 for name in pages_of(laptop, ref):
                     assert_usable(qtbot, laptop, name)
 
+    visit_unseen()
+    fail_a_node(qtbot, laptop)
+    unseen |= {Kind.CLUSTER, Kind.EVENTS}
     visit_unseen()
     open_paused(qtbot, laptop, SAMPLE_WITH_POOL)
     visit_unseen()
