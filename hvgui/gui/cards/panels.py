@@ -47,18 +47,9 @@ def paint_panel(widget: QWidget, *, is_marked: bool = False) -> None:
 class PageGround(QWidget):
     """What lies behind the panels."""
 
-    _is_painted = True
-
-    def set_painted(self, *, is_painted: bool) -> None:
-        """Paint it, or let the color of the window show."""
-        if is_painted != self._is_painted:
-            self._is_painted = is_painted
-            self.update()
-
     def paintEvent(self, event: QPaintEvent) -> None:
-        if self._is_painted:
-            with QPainter(self) as painter:
-                painter.fillRect(event.rect(), page_color())
+        with QPainter(self) as painter:
+            painter.fillRect(event.rect(), page_color())
 
 
 class Panel(QWidget):

@@ -207,7 +207,7 @@ def _of_events(view: ClusterView) -> Status:
     refs += [link_ref(*key) for key, link in cluster.links.items() if not link.up]
     troubled = _troubled({ref: look_of(cluster, ref) for ref in refs})
     if not troubled:
-        return calm(tr("No failure or maintenance is known to be in progress."))
+        return NOTHING_TO_SAY
     status = _of_troubled(view, tr("{count} objects need attention", count=f"{len(troubled):,}"), troubled)
     if len(troubled) == 1:
         return replace(status, title=status.findings[0].text.removesuffix("."), findings=())

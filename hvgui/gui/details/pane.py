@@ -558,8 +558,6 @@ class DetailsPane(QWidget):
         if self._error_cover is not None:
             return
         current = self.tabs.currentWidget()
-        with_panels = (self.overview, self.health, self.capacity, self.pool, self.volume, self.happened)
-        self._above_page.set_painted(is_painted=current in with_panels or isinstance(current, TableView | DisksTab))
         if self._status_line is not None:
             self._status_line.stand_above_answer(current in (self.health, self.capacity))
         self._cluster_view.health.watch(self._health_depth())

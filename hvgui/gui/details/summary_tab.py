@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QFrame, QLabel, QScrollArea, QSizePolicy, QVBoxLay
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.tones import Ink
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.vm_findings import VmFindings
 from hvgui.gui.details.vm_outages import VmOutagesCard
@@ -59,7 +60,7 @@ class SummaryTab(QScrollArea):
         self._sections: tuple[Section, ...] = ()
         self._kind: Kind | None = None
         self._building = Slices("build summary", self, steps=1)
-        self._content = QWidget(self.viewport())
+        self._content = PageGround(self.viewport())
         self._column = vbox(margins=(16, 0, 16, 12), spacing=12)
         self._column.addStretch()  # Keeps the rest at the top until there are cards.
         self._content.setLayout(self._column)
@@ -163,7 +164,7 @@ class SummaryTab(QScrollArea):
 
     def _card(self, heading: str, rows: tuple[tuple[str, str], ...], parent: QWidget) -> QFrame:
         card = QFrame(parent)
-        card.setProperty("role", "card")
+        card.setProperty("role", "tile")
         grid = grid_layout(card, across=12, down=4, margins=(12, 10, 12, 12))
         grid.addWidget(Label(heading, card, role="section"), 0, 0, 1, 2)
         for number, (caption, value) in enumerate(rows, start=1):

@@ -47,7 +47,7 @@ class VmFindings(QFrame):
     def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("vm findings")
-        self.setProperty("role", "card")
+        self.setProperty("role", "tile")
         self._view = cluster_view
         self._ref = Ref(Kind.CLUSTER)
         self.findings: list[HealthFinding] = []

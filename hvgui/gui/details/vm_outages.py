@@ -46,7 +46,7 @@ class VmOutagesCard(QFrame):
     def __init__(self, view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("vm outages")
-        self.setProperty("role", "card")
+        self.setProperty("role", "tile")
         self._view = view
         self._ref = Ref(Kind.CLUSTER)
         self._is_outdated = False

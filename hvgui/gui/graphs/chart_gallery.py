@@ -17,7 +17,7 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.controls import hbox, vbox
 
 PANEL_MARGINS = (12, 10, 14, 8)
-_CARD_HEIGHT = 72
+_CARD_HEIGHT = 60
 _CARD_COLUMNS = 60
 _ROOM_ABOVE = 1.15
 

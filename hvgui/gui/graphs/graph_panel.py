@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QComboBox, QMenu, QToolButton, QWidget
 
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.chart_gallery import ChartGallery
 from hvgui.gui.graphs.export import copy_picture, save
@@ -35,7 +36,7 @@ _LONG_SPANS_SECONDS = (86_400.0, 7 * 86_400.0, math.inf)
 """Further spans, for a followed cluster that is being recorded. They end at the beginning of the recording."""
 
 
-class GraphPanel(QWidget):
+class GraphPanel(PageGround):
     """A row of controls above charts. Subclasses update the charts in `refresh`, which isn't called while hidden."""
 
     def __init__(self, bridge: Bridge, title: str, parent: QWidget | None = None) -> None:

@@ -205,7 +205,7 @@ QFrame[role="bottom row"] { border: none; border-top: 1px solid $border; }
 QToolButton[role="section"], QToolButton[role="section"]:checked { background: transparent; color: $accent;
     border-color: transparent; padding: 3px 4px 3px 0; }
 QToolButton[role="section"]:hover, QToolButton[role="section"]:focus { border-color: $accent; }
-QFrame[role="tile"] { background: $base; border: 1px solid $border; border-radius: 6px; }
+QFrame[role="tile"] { background: $card; border: 1px solid $border; border-radius: 6px; }
 QFrame[role="card"] { background: $base; border: 1px solid $border; border-radius: 6px; }
 QFrame[role="notice"] { background: $raised; border: 1px solid $border; border-left: 4px solid $warning;
     border-radius: 5px; }

@@ -17,11 +17,12 @@ MARGIN = 16.0
 NODE_HEIGHT = 44.0
 RAIL_HEIGHT = 22.0
 MIN_NODE = 92.0
-MAX_NODE = 168.0
+MAX_NODE = 260.0
 MIN_MACHINE = 138.0
 _GAP = 18.0
 _BELOW_NODES = 66.0
-_BETWEEN_RAILS = 62.0
+_MIN_BETWEEN_RAILS = 62.0
+_MAX_BETWEEN_RAILS = 120.0
 _CLICK_DISTANCE = 7.0
 """A click within this distance of a line selects it."""
 
@@ -90,8 +91,16 @@ def _machines(cluster: Cluster, rails: dict[NetworkId, QRectF], room: float, top
     return placed
 
 
-def lay_out(cluster: Cluster, width: float) -> MapLayout:
-    """Lay out a cluster at this width, or wider if the nodes need it."""
+def lay_out(cluster: Cluster, width: float, height: float = 0.0) -> MapLayout:
+    """Lay out a cluster so that it fills this size. The layout is larger if its parts need more room."""
+    tight = _lay_out(cluster, width, _MIN_BETWEEN_RAILS)
+    spare_per_rail = (height - tight.height) / max(1, len(tight.rails))
+    if spare_per_rail < 1:
+        return tight
+    return _lay_out(cluster, width, min(_MAX_BETWEEN_RAILS, _MIN_BETWEEN_RAILS + int(spare_per_rail)))
+
+
+def _lay_out(cluster: Cluster, width: float, between_rails: float) -> MapLayout:
     nodes = sorted(cluster.nodes)
     networks = sorted(cluster.networks)
     room = width - GUTTER - 2 * MARGIN
@@ -101,9 +110,11 @@ def lay_out(cluster: Cluster, width: float) -> MapLayout:
         for number, node in enumerate(nodes)
     }
     end = GUTTER + MARGIN + max(1, len(nodes)) * (box_width + _GAP)
-    first = MARGIN + NODE_HEIGHT + _BELOW_NODES
+    # The labels of the links need the room below the nodes. Half of what a rail gains goes above it.
+    gain = between_rails - _MIN_BETWEEN_RAILS
+    first = MARGIN + NODE_HEIGHT + _BELOW_NODES + gain / 2
     rails = {
-        network: QRectF(GUTTER, first + number * _BETWEEN_RAILS, end - GUTTER, RAIL_HEIGHT)
+        network: QRectF(GUTTER, first + number * between_rails, end - GUTTER, RAIL_HEIGHT)
         for number, network in enumerate(networks)
     }
     lines = {
@@ -111,7 +122,7 @@ def lay_out(cluster: Cluster, width: float) -> MapLayout:
         for node, network in cluster.links
         if node in boxes and network in rails
     }
-    height = first + len(networks) * _BETWEEN_RAILS + MARGIN
+    height = first + len(networks) * between_rails - gain / 2 + MARGIN
     machines = _machines(cluster, rails, room, height - 2 * MARGIN)
     if machines:
         height += NODE_HEIGHT - MARGIN / 2

@@ -19,6 +19,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed, format_rate
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.painted_chart import fitting, write
+from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.features.network.map_layout import GUTTER, Machine, MapLayout, rail_segments
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import heartbeat_rows
@@ -113,7 +114,7 @@ class MapPainter:
             look = look_of(self._cluster_view.cluster, Ref(Kind.NETWORK, network))
             self._painter.drawPixmap(rail.topLeft() + QPointF(6, 3), pixmap(*look.drawing, 16))
         name, state = network_text(self._cluster_view, network)
-        gutter = QRectF(10, rail.center().y() - self._metrics.height(), GUTTER - 20, 0)
+        gutter = QRectF(12, rail.center().y() - self._metrics.height(), GUTTER - 20, 0)
         self._write_two_lines(gutter, name, state, scheme.muted)
 
     def _paint_segments(self, network: NetworkId, rail: QRectF, is_chosen: bool) -> None:
@@ -163,7 +164,7 @@ class MapPainter:
             # Labels of adjacent lines alternate between two rows, so that they don't overlap.
             row = list(self._places.rails).index(key[1]) % 2
             below = QPointF(start.x(), start.y() + row * (self._metrics.height() + 2))
-            self._paint_label(below, f"{share:.0%}" if share >= 0.01 else "<1 %", color)
+            self._paint_label(below, f"{100 * share:.0f} %" if share >= 0.01 else "<1 %", color)
 
     def _paint_cross(self, place: QPointF, color: str) -> None:
         self._painter.setPen(line_pen(color, 2.5))
@@ -174,7 +175,7 @@ class MapPainter:
         """Paint a link's load on its own background, so that the lines behind don't obscure it."""
         width = self._metrics.horizontalAdvance(text) + 8
         place = QRectF(start.x() - width / 2, start.y() + 12, width, self._metrics.height())
-        box(self._painter, place, 3, self._scheme.base)
+        box(self._painter, place, 3, panel_color())
         self._painter.setPen(color)
         self._painter.drawText(place, Qt.AlignmentFlag.AlignCenter, text)
 

@@ -10,6 +10,7 @@ from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.switches import SwitchRow, switch_table
 from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.gui.cards.panels import PageGround, Panel, panel_color
 from hvgui.gui.features.network.map_layout import MapLayout, lay_out
 from hvgui.gui.features.network.map_painting import (
     UNKNOWN_TRAFFIC,
@@ -27,10 +28,11 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, ScrollArea, hbox, vbox
 from hvgui.gui.widgets.forms.lists import listing
 
-_TABLE_WIDTH = 236
+_TABLE_WIDTH = 244
+_PANEL_EDGE = 4
 
 
-class NetworkMapTab(QWidget):
+class NetworkMapTab(PageGround):
     """The map, with a line that describes the selection."""
 
     chosen = Signal(object)
@@ -42,24 +44,25 @@ class NetworkMapTab(QWidget):
         super().__init__(parent)
         self.setObjectName("map")
         self.setAccessibleName(tr("Network map"))
-        self._scroll = ScrollArea(self)
+        picture = Panel(self)
+        self._scroll = ScrollArea(picture)
         self.map = NetworkMap(cluster_view, self._scroll)
         self._scroll.setWidget(self.map)
-        self.status = Label(parent=self, tone=Ink.MUTED, name="map words")
+        self.status = Label(parent=picture, tone=Ink.MUTED, name="map words")
         self.status.setContentsMargins(12, 4, 12, 6)
         self._cluster_view = cluster_view
-        self.table_title = Label(parent=self, role="section", name="switch title")
+        self.aside = Panel(self)
+        self.table_title = Label(parent=self.aside, role="section", name="switch title")
         self.table_title.setContentsMargins(12, 4, 12, 4)
         titles = (tr("MAC address"), tr("VM"), tr("Port"))
-        self.table = listing("switch table", tr("MAC address table"), titles, self)
+        self.table = listing("switch table", tr("MAC address table"), titles, self.aside)
         self.table.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self.aside = QWidget(self)
         self.aside.setFixedWidth(_TABLE_WIDTH)
-        self.aside.setLayout(vbox(self.table_title, (self.table, 1), margins=0, spacing=0))
+        self.aside.setLayout(vbox(self.table_title, (self.table, 1), margins=_PANEL_EDGE, spacing=0))
         self._shown: tuple[SwitchRow, ...] | None = None
         self._ref: Ref | None = None
-        picture = vbox((self._scroll, 1), self.status, margins=0, spacing=0)
-        self.setLayout(hbox((picture, 1), self.aside, spacing=0))
+        picture.setLayout(vbox((self._scroll, 1), self.status, margins=_PANEL_EDGE, spacing=0))
+        self.setLayout(hbox((picture, 1), self.aside, margins=(16, 0, 16, 12), spacing=12))
         self.map.chosen.connect(self._on_chosen)
         self.map.opened.connect(self.opened)
         self.map.menu_wanted.connect(self.menu_wanted)
@@ -200,6 +203,7 @@ class NetworkMap(PaintedChart):
         return text
 
     def paint(self, painter: QPainter, visible: QRegion) -> None:
+        painter.fillRect(visible.boundingRect(), panel_color())
         map_painter = MapPainter(painter, self._cluster_view, self.places, self.traffic)
         map_painter.paint(QRectF(visible.boundingRect()), self.current)
 
@@ -210,7 +214,10 @@ class NetworkMap(PaintedChart):
 
     def _lay_out(self) -> None:
         parent = self.parentWidget()
-        width = parent.width() if parent is not None else self.width()
-        places = lay_out(self._cluster_view.cluster, float(width))
-        self.setMinimumSize(round(places.width) if places.width > width else 0, round(places.height))
+        room = self.size() if parent is None else parent.size()
+        places = lay_out(self._cluster_view.cluster, float(room.width()), float(room.height()))
+        # Only what doesn't fit scrolls. A map that was stretched to the room must be able to shrink with it.
+        min_width = round(places.width) if places.width > room.width() else 0
+        min_height = round(places.height) if places.height > room.height() else 0
+        self.setMinimumSize(min_width, min_height)
         self.places = places

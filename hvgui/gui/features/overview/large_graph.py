@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from PySide6.QtWidgets import QVBoxLayout, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.features.overview.small_graphs import STYLES, ClusterTotals, Total
 from hvgui.gui.graphs.metric_panels import MetricsPanel, usual_lines
@@ -10,6 +10,7 @@ from hvgui.gui.graphs.plot import ChartStyle
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.dialogs import SecondaryWindow
 
 
@@ -42,7 +43,9 @@ def open_large_graph(bridge: Bridge, totals: ClusterTotals, total: Total, parent
     if window is None:
         window = SecondaryWindow(parent, name, can_maximize=True)
         window.setWindowTitle(tr("{graph} of {cluster}", graph=tr(STYLES[total].title), cluster=bridge.cluster.name))
-        QVBoxLayout(window).addWidget(TotalPanel(bridge, totals, total, window))
+        panel = TotalPanel(bridge, totals, total, window)
+        panel.page_column.setContentsMargins(16, 12, 16, 16)
+        window.setLayout(vbox(panel, margins=0))
         window.resize(760, 420)
     window.show()
     window.raise_()

@@ -100,5 +100,5 @@ class PoolTab(QScrollArea):
 
 def _card() -> QFrame:
     card = QFrame()
-    card.setProperty("role", "card")
+    card.setProperty("role", "tile")
     return card

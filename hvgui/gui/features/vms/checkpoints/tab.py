@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.cards.panels import Panel
+from hvgui.gui.cards.panels import PageGround, Panel
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
@@ -36,7 +36,7 @@ ICONS = Qt.ToolButtonStyle.ToolButtonIconOnly
 ICONS_AND_TEXT = Qt.ToolButtonStyle.ToolButtonTextBesideIcon
 
 
-class SnapshotsTab(QWidget):
+class SnapshotsTab(PageGround):
     """The tree of a VM's checkpoints above its disk files. It emits `wanted` for a command, and its owner runs that."""
 
     wanted = Signal(object)
