@@ -38,7 +38,7 @@
   <releases>
     <release version="0.8.0" date="2026-12-31">
       <description>
-        <p>The drives of nodes and file shares have space that is checked, and scripts stop at their first failed guard. Labs are saved in file version 9.</p>
+        <p>Lists show load and space, every page and job has one answer, and what wasn't read is marked. Scripts stop at their first failed guard. Labs are saved in file version 9.</p>
       </description>
     </release>
     <release version="0.7.0" date="2026-12-30">

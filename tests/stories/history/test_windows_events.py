@@ -153,7 +153,7 @@ def test_simulated_crash_has_no_date_that_competes_with_the_logs(qtbot: QtBot, a
 @pytest.mark.thorough
 @pytest.mark.parametrize(
     ("state", "expected"),
-    [(VmState.RUNNING, "No failure"), (VmState.CRITICAL, "VM00: Failed"), (VmState.PAUSED_CRITICAL, "VM00: Paused")],
+    [(VmState.RUNNING, ""), (VmState.CRITICAL, "VM00: Failed"), (VmState.PAUSED_CRITICAL, "VM00: Paused")],
 )
 def test_status_line_names_what_was_already_failed(
     furnished: Callable[[ClusterRecord], Application], state: VmState, expected: str
@@ -161,7 +161,9 @@ def test_status_line_names_what_was_already_failed(
     vm = replace(small_vm(state=state), is_failed=state is VmState.CRITICAL)
     app = furnished(small_record((vm,)))
     select_object(app, EVENTS)
-    assert app.window.panes.page.status_line.sentence.startswith(expected)
+    line = app.window.panes.page.status_line
+    assert line.sentence.startswith(expected)
+    assert line.isVisible() is bool(expected)
 
 
 @pytest.mark.thorough

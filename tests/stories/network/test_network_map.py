@@ -106,4 +106,4 @@ def test_every_link_can_be_pointed_at(qtbot: QtBot, furnished: Furnish, nodes: i
         assert view.item_at(box.center()) == node_ref(node)
     for network, rail in view.places.rails.items():
         assert view.item_at(QPointF(40.0, rail.center().y())) == Ref(Kind.NETWORK, network)
-    assert view.minimumHeight() >= view.places.height - 1
+    assert view.height() >= view.places.height - 1

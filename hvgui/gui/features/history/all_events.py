@@ -5,6 +5,7 @@ from __future__ import annotations
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QRadioButton, QWidget
 
+from hvgui.gui.cards.panels import PageGround, Panel
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.event_model import EventModel
 from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
@@ -14,7 +15,7 @@ from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name
 
 
-class AllEventsPage(QWidget):
+class AllEventsPage(PageGround):
     """Shows one of the two lists at a time, because their clocks and columns differ."""
 
     def __init__(self, view: ClusterView, model: EventModel, parent: QWidget) -> None:
@@ -24,10 +25,14 @@ class AllEventsPage(QWidget):
         self.of_windows = with_name(QRadioButton(tr("Windows' logs"), self._choice), "events of windows")
         self.of_windows.setChecked(True)
         self.of_hvgui = with_name(QRadioButton(self._choice), "events of hvgui")
-        self._choice.setLayout(hbox(self.of_windows, self.of_hvgui, spring(), margins=(16, 8, 16, 2), spacing=16))
+        self._choice.setLayout(hbox(self.of_windows, self.of_hvgui, spring(), margins=(16, 0, 16, 8), spacing=16))
         self.windows_events = WindowsEventList(view, self)
-        self.area = EventArea(view.bridge, self, model)
-        self.setLayout(vbox(self._choice, (self.windows_events, 1), (self.area, 1), margins=0, spacing=0))
+        self._area_page = QWidget(self)
+        panel = Panel(self._area_page)
+        self.area = EventArea(view.bridge, panel, model)
+        panel.setLayout(vbox(self.area, margins=4))
+        self._area_page.setLayout(vbox(panel, margins=(16, 0, 16, 12)))
+        self.setLayout(vbox(self._choice, (self.windows_events, 1), (self._area_page, 1), margins=0, spacing=0))
         self.of_windows.toggled.connect(self._arrange)
         view.happened_changed.connect(self._arrange_if_shown)
         self._arrange()
@@ -35,7 +40,7 @@ class AllEventsPage(QWidget):
     @property
     def table(self) -> TableView:
         """The list that is shown."""
-        if self.area.isHidden():
+        if self._area_page.isHidden():
             return self.windows_events.table
         return self.area.pane.view
 
@@ -59,5 +64,5 @@ class AllEventsPage(QWidget):
         self.of_hvgui.setText(tr("Simulated in this lab" if is_lab else "Seen in the polls"))
         self._choice.setVisible(has_logs)
         self.windows_events.setVisible(shows_logs)
-        self.area.setVisible(not shows_logs)
+        self._area_page.setVisible(not shows_logs)
         self.setFocusProxy(self.table)

@@ -46,7 +46,7 @@ class WhatHappenedPage(PageGround):
         self.list = HappenedList(self._list_panel)
         self._list_panel.setLayout(vbox(self.list, margins=1))
         self.detail = IncidentDetail(context, view, self)
-        self.setLayout(hbox(self._list_panel, (self.detail, 1), margins=(16, 11, 16, 10), spacing=10))
+        self.setLayout(hbox(self._list_panel, (self.detail, 1), margins=(16, 0, 16, 12), spacing=10))
         self._growing = DeferredCall("grow the incident", self, self._follow_clock, REFRESH_MS)
         self.list.entry_chosen.connect(self._on_entry_chosen)
         view.happened_changed.connect(self._refresh_if_shown)

@@ -9,6 +9,7 @@ from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
+from hvgui.gui.cards.panels import PageGround, Panel
 from hvgui.gui.features.history.incidents.evidence import selectable_label
 from hvgui.gui.features.history.incidents.moments import reading_remark
 from hvgui.gui.features.history.incidents.windows_event_model import (
@@ -39,7 +40,7 @@ _LEVELS = {
 }
 
 
-class WindowsEventList(QWidget):
+class WindowsEventList(PageGround):
     """Filters above the table, and the selected event in full below it. Does nothing while it's hidden."""
 
     opened = Signal(object)
@@ -54,7 +55,8 @@ class WindowsEventList(QWidget):
         self._listed: tuple[tuple[LoggedEvent, ...], WindowsEventFilter] | None = None
         self._filtering = Slices("filter Windows' events", self)
         self.model = WindowsEventModel(view, self)
-        self.table = TableView(self.model, self)
+        panel = Panel(self)
+        self.table = TableView(self.model, panel)
         self.tools = ListTools(self.table, self.model, tr("Filter events"), "windows events")
         self.tools.search.setToolTip(tr("An event ID, or a part of a node, an event, its fields or its message"))
         self.level = with_name(QComboBox(self), "windows event level", tr("Event level"))
@@ -68,8 +70,9 @@ class WindowsEventList(QWidget):
         self._detail = selectable_label(self, "windows event")
         self._detail.setContentsMargins(16, 8, 16, 8)
         self._detail.hide()
-        bar = hbox((self._count, 1), self.tools, margins=(16, 0, 8, 0))
-        self.setLayout(vbox(bar, (self.table, 1), self._detail, margins=0, spacing=0))
+        bar = hbox((self._count, 1), self.tools, margins=(8, 0, 4, 4))
+        panel.setLayout(vbox(bar, (self.table, 1), self._detail, margins=4, spacing=0))
+        self.setLayout(vbox(panel, margins=(16, 0, 16, 12)))
         self.setFocusProxy(self.table)
         self.level.currentIndexChanged.connect(self._refresh)
         self.tools.search.textChanged.connect(self._refresh)

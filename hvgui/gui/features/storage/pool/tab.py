@@ -14,6 +14,7 @@ from hvgui.cluster.rules.pool_health import (
     pool_quorum,
     present_outage,
 )
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.features.storage.pool.capacity_bar import PoolCapacityBar, capacity_parts, room_text
 from hvgui.gui.features.storage.pool.outlook_table import OutlookTable, outlook_rows
 from hvgui.gui.model.cluster_view import ClusterView
@@ -51,7 +52,7 @@ class PoolTab(QScrollArea):
         heading = hbox(Label(tr("What else may fail right now?"), role="section"), spring(), self._votes)
         room = _card()
         failures = _card()
-        content = QWidget()
+        content = PageGround()
         self._legend.setAlignment(Qt.AlignmentFlag.AlignRight)
         title = hbox(Label(tr("Capacity"), role="section"), (self._legend, 1))
         margins = (12, 8, 12, 8)
