@@ -277,7 +277,7 @@ def list_seconds(sample: str, frames: int) -> dict[str, float]:
         _pause_and_settle(app)
         app.bridge.session.set_speed(30.0)
         app.bridge.session.play()
-        _awaited(app, lambda: app.bridge.time_ns >= min(frames, 60) * 10**9)  # By then, a graph has all its points.
+        _awaited(app, lambda: app.bridge.time_ns >= min(frames, 45) * 10**9)  # Then a graph has nearly the most points.
         _pause_and_settle(app)
         table = panes.details.tables["vms"]
         bar = table.verticalScrollBar()

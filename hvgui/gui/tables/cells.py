@@ -28,7 +28,7 @@ from PySide6.QtCore import (
 from PySide6.QtGui import QColor, QContextMenuEvent, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap, QStaticText
 from PySide6.QtWidgets import QAbstractItemView, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
-from hvgui.cluster.results.tones import Ink, Tone
+from hvgui.cluster.results.tones import Tone
 from hvgui.cluster.values.marks import with_short_marks
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.style.theme import colors
@@ -139,7 +139,7 @@ class Lettering:
 
 
 class CellDelegate(QStyledItemDelegate):
-    """Measures and paints the cells of a `CellModel`. The view calls `paint_cell` for each cell of a row."""
+    """Measures and paints the cells of a `CellModel`. The view calls `paint_row` for each row."""
 
     margin = 4
     row_padding = 5
@@ -148,6 +148,12 @@ class CellDelegate(QStyledItemDelegate):
         super().__init__(parent)
         self._model = model
         self.lettering = Lettering()
+
+    def paint_row(self, painter: QPainter, index: Index, areas: list[tuple[int, Area]], *, chosen: bool) -> None:
+        """Paint the cells of a row, given as the number of each column with its area."""
+        row = index.row()
+        for column, area in areas:
+            self.paint_cell(painter, index.sibling(row, column), area, chosen=chosen)
 
     def paint_cell(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
         """Paint a cell on its background, without the style options that Qt prepares for `paint`."""
@@ -172,8 +178,12 @@ class CellDelegate(QStyledItemDelegate):
         if right <= left or not cell.text:
             return
         scheme = colors()
-        tint = cell.tint or (Ink.ACCENT if cell.is_link else Ink.TEXT)
-        color = scheme.on_selected if chosen and not cell.is_link else scheme.of(tint)
+        if chosen and not cell.is_link:
+            color = scheme.on_selected
+        elif cell.tint is not None:
+            color = scheme.of(cell.tint)
+        else:
+            color = scheme.accent if cell.is_link else scheme.text
         painter.setPen(ink(color))
         text_area = (left, top, right - left, height)
         self.lettering.write(painter, text_area, cell.text, at_right=cell.is_number, is_name=cell.is_name)

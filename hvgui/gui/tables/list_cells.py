@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+from functools import cache
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPointF, QRect, QRectF, Qt
-from PySide6.QtGui import QPainter, QPen, QPolygonF
+from PySide6.QtGui import QBrush, QPainter, QPen, QPixmap, QPixmapCache, QPolygonF, QTransform
 from PySide6.QtWidgets import QHeaderView, QWidget
 
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.gui.cards.card_style import LEFT, RIGHT, current_style, faded, text_width, write
+from hvgui.gui.cards.card_style import LEFT, RIGHT, box, current_style, faded, text_width, write
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.tables.cells import Area, Cell, CellDelegate, Gauge, Index, ink
@@ -28,6 +29,8 @@ _BAR_HEIGHT = 6
 _PROGRESS_WIDTH = 80
 _GRAPH_MARGIN = 4
 _ARROW_SIZE = 12
+_SMOOTH = QPainter.RenderHint.Antialiasing
+_NO_PEN = Qt.PenStyle.NoPen
 _HEADROOM = 1.15
 """A load without a limit stays below the top of its graph, where it would look like one that is at its limit."""
 
@@ -42,20 +45,26 @@ class ListDelegate(CellDelegate):
         from hvgui.gui.tables.trends import Trends  # noqa: PLC0415  brings numpy along
 
         super().__init__(model, parent)
+        self._records = model
         self._trends = Trends(model.world.bridge)
         self.figure_widths: dict[int, int] = {}
         """The room for the figure in each column with gauges. The gauge gets the rest."""
 
-    def paint_cell(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
-        cell = self._model.cell(index)
-        if cell is None:
+    def paint_row(self, painter: QPainter, index: Index, areas: list[tuple[int, Area]], *, chosen: bool) -> None:
+        records = self._records
+        row = records.row_at(index)
+        record = None if row is None else records.record(row)
+        if record is None:
             return
-        if cell.gauge is not None:
-            figure_width = max(self.figure_widths.get(index.column(), 0), self.lettering.width(cell.text))
-            self._paint_gauge(painter, cell.gauge, cell.tint, area, figure_width)
-        elif cell.per_mille is not None:
-            area = self._paint_progress(painter, cell, area)
-        self.paint_label(painter, cell, area, chosen=chosen)
+        for number, area in areas:
+            cell = records.columns[number].cell(records.world, record)
+            label_area = area
+            if cell.gauge is not None:
+                figure_width = max(self.figure_widths.get(number, 0), self.lettering.width(cell.text))
+                self._paint_gauge(painter, cell.gauge, cell.tint, area, figure_width)
+            elif cell.per_mille is not None:
+                label_area = self._paint_progress(painter, cell, area)
+            self.paint_label(painter, cell, label_area, chosen=chosen)
 
     def _paint_progress(self, painter: QPainter, cell: Cell, area: Area) -> Area:
         """Paint a bar after the text, and return what it leaves for the text."""
@@ -84,25 +93,33 @@ class ListDelegate(CellDelegate):
             paint_bar(painter, area, gauge.amount / whole, tint or Ink.ACCENT)
 
 
+def _bar_picture(width: int, filled_width: int, color: str, ratio: float) -> QPixmap:
+    scheme = colors()
+    picture = QPixmap(round(width * ratio), round(_BAR_HEIGHT * ratio))
+    picture.setDevicePixelRatio(ratio)
+    picture.fill(Qt.GlobalColor.transparent)
+    radius = _BAR_HEIGHT / 2
+    track = None if scheme.name == "contrast" else scheme.border
+    with QPainter(picture) as painter:
+        painter.setRenderHint(_SMOOTH)
+        box(painter, QRectF(0, 0, width, _BAR_HEIGHT), radius, track, scheme.border)
+        if filled_width:
+            box(painter, QRectF(0, 0, filled_width, _BAR_HEIGHT), radius, color)
+    return picture
+
+
 def paint_bar(painter: QPainter, area: Area, share: float, tone: Tone) -> None:
-    """Paint a bar in the middle of an area, and fill a share of it."""
+    """Paint a bar in the middle of an area, and fill a share of it. Its round ends are slow, so it's cached."""
     left, top, width, height = area
     scheme = colors()
-    radius = _BAR_HEIGHT / 2
-    bar = QRectF(left, top + (height - _BAR_HEIGHT) // 2, width, _BAR_HEIGHT)
-    painter.setRenderHint(QPainter.RenderHint.Antialiasing, True)
-    if scheme.name == "contrast":
-        painter.setPen(ink(scheme.border))
-        painter.setBrush(Qt.BrushStyle.NoBrush)
-    else:
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(ink(scheme.border))
-    painter.drawRoundedRect(bar, radius, radius)
-    if share > 0:
-        bar.setWidth(max(radius, width * min(1.0, share)))
-        painter.setBrush(ink(scheme.of(tone)))
-        painter.drawRoundedRect(bar, radius, radius)
-    painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
+    filled_width = max(_BAR_HEIGHT // 2, round(width * min(1.0, share))) if share > 0 else 0
+    parts = (width, filled_width, scheme.of(tone), painter.device().devicePixelRatio())
+    key = f"bar {scheme.name} {parts}"
+    picture = QPixmap()
+    if not QPixmapCache.find(key, picture):
+        picture = _bar_picture(*parts)
+        QPixmapCache.insert(key, picture)
+    painter.drawPixmap(left, top + (height - _BAR_HEIGHT) // 2, picture)
 
 
 def paint_graph(painter: QPainter, area: Area, runs: list[Run], whole: float, tone: Tone) -> None:
@@ -110,21 +127,25 @@ def paint_graph(painter: QPainter, area: Area, runs: list[Run], whole: float, to
     left, top, width, height = area
     bottom = top + height - _GRAPH_MARGIN
     scale = (height - 2 * _GRAPH_MARGIN) / whole
-    color = ink(colors().of(tone))
-    painter.setBrush(faded(color, 0.18))
+    to_pixels = QTransform(width, 0, 0, -scale, left, bottom)
+    pen, brush = _graph_inks(colors().of(tone))
+    painter.setBrush(brush)
     for places, values in runs:
-        points = zip(places, values, strict=True)
-        line = QPolygonF([QPointF(left + x * width, bottom - min(y, whole) * scale) for x, y in points])
-        ground = QPolygonF(line)
-        ground.append(QPointF(line.last().x(), bottom + 1))
-        ground.append(QPointF(line.first().x(), bottom + 1))
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.drawPolygon(ground)
+        line = to_pixels.map(QPolygonF(list(map(QPointF, places, values))))
         # Only the line is smoothed, and it's one pixel wide. Anything else takes Qt several times as long.
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing, True)
-        painter.setPen(QPen(color, 1.0))
+        painter.setRenderHint(_SMOOTH, True)
+        painter.setPen(pen)
         painter.drawPolyline(line)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
+        painter.setRenderHint(_SMOOTH, False)
+        line.append(QPointF(left + places[-1] * width, bottom + 1))
+        line.append(QPointF(left + places[0] * width, bottom + 1))
+        painter.setPen(_NO_PEN)
+        painter.drawPolygon(line)
+
+
+@cache
+def _graph_inks(color: str) -> tuple[QPen, QBrush]:
+    return QPen(ink(color), 1.0), QBrush(faded(ink(color), 0.18))
 
 
 class ListHeader(QHeaderView):

@@ -29,10 +29,9 @@ from hvgui.gui.model.link_traffic import traffic_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, switch_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.look_columns import RowLooks
 from hvgui.gui.tables.node_columns import is_traffic_assumed
-from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, quiet
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, quiet, share_gauge
 from hvgui.gui.tables.vm_columns import VM_TABLE
 
 CONNECTED_VM_TABLE = TableKind(
@@ -79,15 +78,13 @@ def _load_column(title: str, links_of: Callable[[ClusterView, Any], list[Link]])
             return -1.0
         return max(loads[link.key] for link in links)
 
-    def gauge(view: ClusterView, record: object) -> Gauge | None:
-        share = load(view, record)
-        return None if share is None or share < 0 else Gauge(share)
-
     def is_assumed(view: ClusterView, record: object) -> bool:
         return any(_is_load_assumed(view, link) for link in links_of(view, record))
 
     explanation = "The busier direction, as a share of the link's speed."
-    return LiveNumber("load", title, load, 6, percent, explanation=explanation, is_assumed=is_assumed, gauge=gauge)
+    return LiveNumber(
+        "load", title, load, 6, percent, explanation=explanation, is_assumed=is_assumed, gauge=share_gauge
+    )
 
 
 def _is_load_assumed(view: ClusterView, link: Link) -> bool:

@@ -84,10 +84,10 @@ def _memory_text(memory: tuple[int, int]) -> str:
     return part_of(*memory)
 
 
-def _memory_gauge(view: ClusterView, node: Node) -> Gauge | None:
+def _memory_gauge(view: ClusterView, node: Node, memory: tuple[int, int]) -> Gauge | None:
     if is_load_unknown(view.cluster, node.id):  # The figure lacks the VMs that weren't read.
         return None
-    return Gauge(memory_used_bytes(view, node_ref(node.id)), node.memory_bytes)
+    return Gauge(*memory)
 
 
 def _memory_tint(view: ClusterView, node: Node) -> Rating | None:
@@ -97,8 +97,7 @@ def _memory_tint(view: ClusterView, node: Node) -> Rating | None:
     return None if overload is None else overload.rating
 
 
-def _cpu_gauge(view: ClusterView, node: Node) -> Gauge | None:
-    share = node_cpu(view, node_ref(node.id))
+def _cpu_gauge(_view: ClusterView, node: Node, share: float) -> Gauge | None:
     return None if share < 0 else Gauge(share, 1.0, ("node_cpu_share",), node.id)
 
 
@@ -121,10 +120,6 @@ def _traffic(metric: str, view: ClusterView, node: Node) -> float:
 def _both_ways(view: ClusterView, node: Node) -> float:
     rates = [_traffic(metric, view, node) for metric in _TRAFFIC]
     return -1.0 if min(rates) < 0 else sum(rates)
-
-
-def _traffic_gauge(view: ClusterView, node: Node) -> Gauge | None:
-    return None if _both_ways(view, node) < 0 else load_gauge(view, node.id, *_TRAFFIC)
 
 
 def is_traffic_assumed(view: ClusterView, node: Node) -> bool:
@@ -202,7 +197,7 @@ NODE_TABLE = TableKind(
             rate_or_dash,
             explanation=LOAD_EXPLANATION,
             is_assumed=is_traffic_assumed,
-            gauge=_traffic_gauge,
+            gauge=lambda view, node, rate: load_gauge(view, node.id, rate, *_TRAFFIC),
         ),
         *(
             LiveNumber(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QRectF
+from PySide6.QtCore import QRectF, Qt
 from PySide6.QtGui import QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QHeaderView, QWidget
 
@@ -46,6 +46,8 @@ class ObjectList(TableView):
         super().__init__(model, parent)
         self.setProperty("role", "list")
         self.setAlternatingRowColors(False)
+        # Qt then scrolls by moving the picture, and paints only the rows that come into view.
+        self.viewport().setAttribute(Qt.WidgetAttribute.WA_OpaquePaintEvent)
         self._card = _Card(self)
         self._card.lower()
         self._claims: dict[int, WidthClaim] = {}
@@ -71,6 +73,11 @@ class ObjectList(TableView):
 
     def _fit_new_rows(self) -> None:
         self._measure_again()
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        with QPainter(self.viewport()) as painter:
+            painter.fillRect(event.rect(), panel_color())
+        super().paintEvent(event)
 
     def showEvent(self, event: QShowEvent) -> None:
         super().showEvent(event)

@@ -54,6 +54,7 @@ from hvgui.gui.tables.table_model import (
     load_gauge,
     quiet,
     sampled,
+    share_gauge,
 )
 from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
@@ -151,10 +152,7 @@ def _used_column(
         rating = rating_of_share(share_of(view, record) or 0.0)
         return rating if rating.is_trouble else None
 
-    def gauge(view: ClusterView, record: _T) -> Gauge:
-        return Gauge(share_of(view, record) or 0.0)
-
-    return LiveNumber("used", "Used", share_of, 6, percent, tint=tint, is_assumed=is_assumed, gauge=gauge)
+    return LiveNumber("used", "Used", share_of, 6, percent, tint=tint, is_assumed=is_assumed, gauge=share_gauge)
 
 
 def _iops_column(metric: str) -> Column:
@@ -166,8 +164,8 @@ def _iops_column(metric: str) -> Column:
             return -1.0  # A dash: an import gives no disk load to the VMs that weren't measured.
         return count
 
-    def gauge(view: ClusterView, record: Lun | Volume) -> Gauge | None:
-        return None if iops(view, record) < 0 else load_gauge(view, record.id, metric)
+    def gauge(view: ClusterView, record: Lun | Volume, count: float) -> Gauge | None:
+        return load_gauge(view, record.id, count, metric)
 
     return LiveNumber(
         "iops", "IOPS", iops, 7, count_or_dash, explanation=LOAD_EXPLANATION, is_assumed=_is_load_assumed, gauge=gauge
@@ -327,7 +325,7 @@ DRIVE_TABLE = TableKind(
             format_bytes,
             explanation="An estimate: volumes are spread evenly",
             is_assumed=_is_drive_assumed,
-            gauge=lambda view, drive: Gauge(drive_used_bytes(view.cluster.pool, drive), drive.size_bytes),
+            gauge=lambda _, drive, used_bytes: Gauge(used_bytes, drive.size_bytes),
         ),
         Column("model", "Model", lambda _, drive: drive.model, 22, shown=False),
         Column("serial", "Serial number", lambda _, drive: drive.serial, 18, shown=False),

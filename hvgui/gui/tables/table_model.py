@@ -319,8 +319,8 @@ class Column(msgspec.Struct, frozen=True):
     """Tooltip of the header."""
     is_assumed: Callable[[Any, Any], bool] | None = None
     """Returns whether the value rests on a stand-in. Its text then has the mark, and no color or gauge rates it."""
-    gauge: Callable[[Any, Any], Gauge | None] | None = None
-    """Returns the bar or the small graph before a number. Only an `ObjectList` paints it."""
+    gauge: Callable[[Any, Any, Any], Gauge | None] | None = None
+    """Returns the bar or the small graph before a number, and also gets that value. Only an `ObjectList` paints it."""
 
     def written(self, world: Any, record: Any) -> str:
         """Return the text of a cell."""
@@ -345,7 +345,7 @@ class Column(msgspec.Struct, frozen=True):
             self.per_mille(world, record) if self.per_mille is not None else None,
             self.is_link,
             self.is_name,
-            gauge=self.gauge(world, record) if is_rated and self.gauge is not None else None,
+            gauge=self.gauge(world, record, value) if is_rated and self.gauge is not None else None,
         )
 
 
@@ -385,13 +385,17 @@ def sampled(view: ClusterView, metric: str, row: int) -> float:
     return metric_value(getattr(view.sample, metric, None), row)
 
 
-def load_gauge(view: ClusterView, row: int, *metrics: str) -> Gauge | None:
+def load_gauge(view: ClusterView, row: int, amount: float, *metrics: str) -> Gauge | None:
     """Return the gauge of a load that has no limit, such as IOPS. All rows have the scale of the busiest."""
-    amounts = [sampled(view, metric, row) for metric in metrics]
-    if min(amounts) < 0:
+    if amount < 0:
         return None
     loads: Any = sum(getattr(view.sample, metric) for metric in metrics)
-    return Gauge(sum(amounts), float(loads[loads >= 0].max()), metrics, row, has_limit=False)
+    return Gauge(amount, float(loads[loads >= 0].max()), metrics, row, has_limit=False)
+
+
+def share_gauge(_world: object, _record: object, share: float) -> Gauge | None:
+    """Return the bar of a share, or None if that is unknown."""
+    return None if share < 0 else Gauge(share)
 
 
 def quiet(_world: object, _record: object) -> Tone:

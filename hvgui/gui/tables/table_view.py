@@ -221,8 +221,8 @@ class TableView(QTreeView):
             end = self._painted[-1][1] + self._painted[-1][2]
             background = ink(colors().selected) if chosen else option.palette.alternateBase()
             painter.fillRect(QRect(start, top, end - start, height), background)
-        for column, left, width in self._painted:
-            self._cells.paint_cell(painter, index.sibling(row, column), (left, top, width, height), chosen=chosen)
+        areas = [(column, (left, top, width, height)) for column, left, width in self._painted]
+        self._cells.paint_row(painter, index, areas, chosen=chosen)
 
     def dataChanged(self, first: Index, last: Index, roles: Sequence[int] = ()) -> None:
         """Only repaint the rows. Qt would measure their cells, which is left to it for screen readers."""

@@ -5,6 +5,7 @@ They come from the measurements in memory. Reading the lab file for each row wou
 
 from __future__ import annotations
 
+import math
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -19,9 +20,9 @@ from hvgui.gui.model.bridge import Bridge
 SPAN_SECONDS = 600.0
 _MIN_SAMPLES = 3
 """Fewer make no line that says more than a bar."""
-_STEPS_SECONDS = (1, 2, 5, 10, 20)
+_STEPS_SECONDS = (1, 2, 5, 10, 20, 30)
 """Each point is the average of such a step. The steps are fixed in time, so that a line moves without trembling."""
-_MAX_POINTS = 30
+_MAX_POINTS = 24
 _STORED_IN = {name: stored for stored in StoredMetrics for name in stored.value}
 
 Run = tuple[list[float], list[float]]
@@ -31,6 +32,7 @@ Run = tuple[list[float], list[float]]
 class _TimeAxis(NamedTuple):
     """Which samples make each point. All rows of a list have the same."""
 
+    sample_count: int
     samples: slice
     starts: NDArray[np.intp]
     counts: NDArray[np.intp]
@@ -55,8 +57,10 @@ class Trends:
         axis = self._axis(stored, history, now_seconds)
         if axis is None or row >= history.objects:
             return []
-        quantities = [stored.value.index(name) for name in metrics]
-        _, values, *others = history.series(row, quantities, now_seconds - SPAN_SECONDS)
+        since_seconds = now_seconds - SPAN_SECONDS
+        values, *others = (
+            history.values(row, stored.value.index(name), since_seconds, axis.sample_count) for name in metrics
+        )
         for other in others:
             values = values + other
         means = np.add.reduceat(values[axis.samples], axis.starts) / axis.counts
@@ -88,15 +92,14 @@ def _time_axis(all_times: Series, now_seconds: float, *, has_gaps: bool) -> _Tim
     moments = times[starts]
     places = (moments - moments[0]) / (moments[-1] - moments[0])
     after_gaps = np.searchsorted(moments, gap_moments(times)).tolist() if has_gaps else ()
-    return _TimeAxis(slice(first, end), starts, counts, places.tolist(), frozenset(after_gaps))
+    return _TimeAxis(len(all_times), slice(first, end), starts, counts, places.tolist(), frozenset(after_gaps))
 
 
 def _without_gaps(axis: _TimeAxis, means: Series) -> list[Run]:
     """Split a line where nothing was measured."""
     values = means.tolist()
-    is_unknown = np.isnan(means)
-    if not axis.after_gaps and not is_unknown.any():
+    if not axis.after_gaps and not math.isnan(sum(values)):
         return [(axis.places, values)]
-    unknown = np.flatnonzero(is_unknown)
+    unknown = np.flatnonzero(np.isnan(means))
     cuts = sorted({0, len(values), *axis.after_gaps, *unknown.tolist(), *(unknown + 1).tolist()})
     return [(axis.places[start:end], values[start:end]) for start, end in pairwise(cuts) if end - start > 1]

@@ -103,8 +103,7 @@ def _cpu_share(view: ClusterView, vm: VirtualMachine) -> float | None:
     return _sampled(view, vm, "vm_cpu_share")
 
 
-def _cpu_gauge(view: ClusterView, vm: VirtualMachine) -> Gauge | None:
-    share = sampled(view, "vm_cpu_share", vm.id)
+def _cpu_gauge(_view: ClusterView, vm: VirtualMachine, share: float) -> Gauge | None:
     return None if share < 0 else Gauge(share, 1.0, ("vm_cpu_share",), vm.id)
 
 
@@ -136,16 +135,15 @@ def _memory_in_use(view: ClusterView, vm: VirtualMachine) -> _MemoryInUse | None
     return _MemoryInUse(demand_bytes, assigned_bytes)
 
 
-def _memory_gauge(view: ClusterView, vm: VirtualMachine) -> Gauge | None:
-    memory = _memory_in_use(view, vm)
-    if memory is None or memory.demand_bytes is None:
+def _memory_gauge(_view: ClusterView, _vm: VirtualMachine, memory: _MemoryInUse) -> Gauge | None:
+    if memory.demand_bytes is None:
         return None
     return Gauge(memory.demand_bytes, memory.assigned_bytes)
 
 
 def _memory_in_use_tint(view: ClusterView, vm: VirtualMachine) -> Tone | None:
     tint = _memory_tint(view, vm)
-    return tint if tint is not None and _memory_gauge(view, vm) is not None else None
+    return None if tint is None or is_sample_assumed(view.cluster, vm, *MEMORY_DEMAND) else tint
 
 
 def _memory_tip(view: ClusterView, vm: VirtualMachine) -> str:
@@ -170,8 +168,10 @@ def _demand(view: ClusterView, vm: VirtualMachine) -> float | None:
 
 
 def _memory_status(view: ClusterView, vm: VirtualMachine) -> MemoryStatus | None:
+    if not is_dynamic(view.cluster, vm) or not vm.guest.integration_components:
+        return None
     demand = _demand(view, vm)
-    if demand is None or demand < 0 or not is_dynamic(view.cluster, vm) or not vm.guest.integration_components:
+    if demand is None or demand < 0:
         return None
     return memory_status(demand, vm.assigned_bytes, vm.memory.settings.buffer_percent)
 

@@ -126,7 +126,7 @@ def test_graph_has_the_last_ten_minutes_and_no_line_where_nothing_was_measured(o
     assert values == pytest.approx([0.2] * len(values))
     measure(range(901, 1100, 2), lambda second: np.nan if second < 1000 else 0.6)
     (before, _), (after, values) = trends.runs(("vm_cpu_share",), 3)
-    assert after[0] - before[-1] == pytest.approx(0.2, abs=0.02)
+    assert after[0] - before[-1] == pytest.approx(0.2, abs=0.06)
     assert values == pytest.approx([0.6] * len(values))
     assert trends.runs(("vm_cpu_share",), 25) == []
 
