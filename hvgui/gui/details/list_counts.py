@@ -59,6 +59,8 @@ def _state_of(view: ClusterView, member: Ref) -> str:
     look = look_of(view.cluster, member)
     if member.kind is Kind.VOLUME:  # Its remark is about its space, and "direct" needs the column's title.
         return tr("Online") if look.has_usual_state else look.short_state or look.state
+    if member.kind is Kind.NETWORK and look.trouble:  # A state such as "2 links down" can't follow a count.
+        return tr("With a problem")
     return look.brief
 
 

@@ -78,7 +78,7 @@ QHeaderView::up-arrow { image: url($arrow_up); }
 QHeaderView::down-arrow { image: url($arrow); }
 QHeaderView::section:hover { background: $selected; color: $on_selected; }
 QTreeView[role="list"] { background: $card; margin: $list_margins; padding: 3px 4px 4px 4px; }
-QTreeView[role="list"] QHeaderView, QTreeView[role="list"] QScrollBar { background: $card; }
+QTreeView[role="list"] QHeaderView, QScrollBar[role="list"] { background: $card; }
 QTreeView[role="list"] QHeaderView::section { padding: 6px 0 7px 0; }
 
 QTabWidget::pane { border: none; border-top: 1px solid $border; top: -1px; }

@@ -99,10 +99,13 @@ def _bar_picture(width: int, filled_width: int, color: str, ratio: float) -> QPi
     picture.setDevicePixelRatio(ratio)
     picture.fill(Qt.GlobalColor.transparent)
     radius = _BAR_HEIGHT / 2
-    track = None if scheme.name == "contrast" else scheme.border
     with QPainter(picture) as painter:
         painter.setRenderHint(_SMOOTH)
-        box(painter, QRectF(0, 0, width, _BAR_HEIGHT), radius, track, scheme.border)
+        track = QRectF(0, 0, width, _BAR_HEIGHT)
+        if scheme.name == "contrast":
+            box(painter, track, radius, None, scheme.border)
+        else:
+            box(painter, track, radius, faded(ink(scheme.muted), 0.26))  # It also shows on a selected row.
         if filled_width:
             box(painter, QRectF(0, 0, filled_width, _BAR_HEIGHT), radius, color)
     return picture
@@ -155,6 +158,8 @@ class ListHeader(QHeaderView):
         super().__init__(Qt.Orientation.Horizontal, parent)
         self._columns = model.columns
         self.setSectionsClickable(True)
+        self.has_gauges: dict[int, bool] = {}
+        """A title begins above the gauges of its column. If there are none, it stands above the figures."""
 
     def title_width(self, number: int) -> int:
         """Return the width that a column needs for its title."""
@@ -169,8 +174,7 @@ class ListHeader(QHeaderView):
 
     def paintSection(self, painter: QPainter, rect: QRect, number: int) -> None:
         style = current_style(self.font())
-        column = self._columns[number]
-        is_at_right = column.numeric and column.gauge is None
+        is_at_right = self._columns[number].numeric and not self.has_gauges.get(number)
         painter.fillRect(rect.left(), rect.bottom(), rect.width(), 1, style.border)
         area = QRectF(rect.adjusted(MARGIN + self._indent(number), 0, -MARGIN, -1))
         write(painter, area, self._title(number), style.small_bold, style.muted, RIGHT if is_at_right else LEFT)

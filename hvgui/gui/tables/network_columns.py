@@ -9,10 +9,12 @@ from typing import Any
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.records.network import Link, Network, VirtualSwitch
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.switches import vms_on_switch
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.hardware_cache import cached
@@ -70,7 +72,7 @@ def _load_column(title: str, links_of: Callable[[ClusterView, Any], list[Link]])
     """Return the column with the load of the busiest of a row's links."""
 
     def load(view: ClusterView, record: object) -> float | None:
-        links = [link for link in links_of(view, record) if link.up]
+        links = [link for link in links_of(view, record) if link.up and view.cluster.nodes[link.node].has_power]
         if not links:
             return None
         loads = _link_loads(view)
@@ -185,7 +187,7 @@ def _nodes(view: ClusterView, switch: VirtualSwitch) -> str:
     lacking = lacking_nodes(view.cluster, switch)
     if lacking:
         return tr("Missing on {nodes}", nodes=", ".join(lacking))
-    return tr("All")
+    return marked(tr("All"), _SWITCH_LOOKS.of(view, switch).rating is Rating.UNKNOWN)
 
 
 def _connected_vm_count(view: ClusterView, switch: VirtualSwitch) -> int:

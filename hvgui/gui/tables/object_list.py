@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QRectF, Qt
+from PySide6.QtCore import QModelIndex, QRectF, Qt
 from PySide6.QtGui import QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QHeaderView, QWidget
 
@@ -10,12 +10,12 @@ from hvgui.cluster.values.marks import with_short_marks
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.panels import RADIUS, page_color, panel_color
 from hvgui.gui.style.settings import remembered_number
-from hvgui.gui.style.theme import LIST_MARGINS, colors
+from hvgui.gui.style.theme import LIST_MARGINS, colors, set_role
 from hvgui.gui.tables.cells import CellDelegate
 from hvgui.gui.tables.column_widths import WidthClaim, shared_widths
 from hvgui.gui.tables.list_cells import GAUGE_GAP, GAUGE_INDENT, MARGIN, MIN_GAUGE_WIDTH, ListDelegate, ListHeader
 from hvgui.gui.tables.record_table import RecordTable
-from hvgui.gui.tables.table_view import TableView
+from hvgui.gui.tables.table_view import MAX_MEASURED_ROWS, TableView
 
 _ICON_WIDTH = 22
 _GAUGE_LETTERS = 13
@@ -45,6 +45,8 @@ class ObjectList(TableView):
         self._records = model
         super().__init__(model, parent)
         self.setProperty("role", "list")
+        for bar in (self.verticalScrollBar(), self.horizontalScrollBar()):
+            set_role(bar, "list")
         self.setAlternatingRowColors(False)
         # Qt then scrolls by moving the picture, and paints only the rows that come into view.
         self.viewport().setAttribute(Qt.WidgetAttribute.WA_OpaquePaintEvent)
@@ -58,6 +60,7 @@ class ObjectList(TableView):
         """The widths that the user has set, or 0."""
         self.header().sectionResized.connect(self._on_section_resized)
         model.layoutChanged.connect(self._measure_first_rows)
+        model.dataChanged.connect(self._make_room_for_states)
         self._is_ready = True
 
     def _new_header(self) -> QHeaderView:
@@ -102,6 +105,15 @@ class ObjectList(TableView):
         if not self._has_measured_rows:
             self._measure_again()
 
+    def _make_room_for_states(self, first: QModelIndex) -> None:
+        """Widen the states of a short list for a failure, whose words are longer than the usual ones."""
+        if first.column() > 0 or self._records.rowCount() > MAX_MEASURED_ROWS:
+            return
+        for number, before in list(self._claims.items()):
+            if self._records.columns[number].id == "state" and (claim := self._claim(number)).whole > before.whole:
+                self._claims[number] = claim
+                self._fit_columns()
+
     def _measure_again(self) -> None:
         self._claims.clear()
         self._fit_columns()
@@ -131,7 +143,8 @@ class ObjectList(TableView):
     def _claim_of_contents(self, number: int) -> WidthClaim:
         column = self._records.columns[number]
         letter = self._char_width
-        texts = {cell.text for cell in self._first_cells(number)}
+        cells = self._first_cells(number)
+        texts = {cell.text for cell in cells}
         measure = self.fontMetrics().horizontalAdvance
         whole = min(max(map(measure, texts), default=0), _MAX_LETTERS * letter)
         wanted = max(whole, column.width * letter)
@@ -143,8 +156,9 @@ class ObjectList(TableView):
             weight = 0
         if column.gauge is not None:
             # An assumed value has no gauge, so that its mark can take that room.
-            figures = {cell.text for cell in self._first_cells(number) if cell.gauge is not None}
+            figures = {cell.text for cell in cells if cell.gauge is not None}
             figure_width = max(max(map(measure, figures), default=0), (column.width - 1) * letter)
+            self._titles.has_gauges[number] = bool(figures)
             self._delegate.figure_widths[number] = figure_width
             least = max(least, GAUGE_INDENT + figure_width + GAUGE_GAP + MIN_GAUGE_WIDTH)
             wanted = max(wanted, GAUGE_INDENT + figure_width + GAUGE_GAP + _GAUGE_LETTERS * letter)

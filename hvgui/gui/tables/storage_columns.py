@@ -321,7 +321,7 @@ DRIVE_TABLE = TableKind(
             "used",
             "Used",
             _drive_used,
-            10,
+            8,
             format_bytes,
             explanation="An estimate: volumes are spread evenly",
             is_assumed=_is_drive_assumed,

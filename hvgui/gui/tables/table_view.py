@@ -46,7 +46,7 @@ from hvgui.gui.tables.table_model import Column, TableModel
 from hvgui.gui.widgets.controls import popup_menu, with_name
 
 _ASCENDING = Qt.SortOrder.AscendingOrder
-_MAX_MEASURED = 40
+MAX_MEASURED_ROWS = 40
 """Number of rows that determine the initial column widths."""
 _TEXT_PADDING = 12
 _ICON_WIDTH = 22
@@ -365,7 +365,7 @@ class TableView(QTreeView):
                 self.setColumnWidth(number, max(self.columnWidth(number), self._wanted_width(number)))
 
     def _first_cells(self, column: int) -> list[Cell]:
-        cells = (self._model.cell(self._model.index(row, column)) for row in range(_MAX_MEASURED))
+        cells = (self._model.cell(self._model.index(row, column)) for row in range(MAX_MEASURED_ROWS))
         return [cell for cell in cells if cell is not None]
 
     def _wanted_width(self, column: int) -> int:

@@ -13,6 +13,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QStandardItemModel
 from PySide6.QtWidgets import QHeaderView
 
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
@@ -23,11 +24,13 @@ from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.details.list_counts import counts_text
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.metric_history import FEW_OBJECTS, MetricHistory
 from hvgui.gui.model import vm_counts
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.settings import remember
 from hvgui.gui.tables import disk_growth, list_cells
 from hvgui.gui.tables.column_widths import WidthClaim, shared_widths
+from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.object_list import ObjectList
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.trends import Trends
@@ -190,6 +193,34 @@ def test_subtitle_follows_changes_and_only_looks_at_those(office_facts, stand_in
     change()
     assert "critical" not in counts_text(office_facts, VMS)
     assert counts_text(office_facts, Ref(Kind.NODES)) == "3 nodes up"
+
+
+def test_subtitle_counts_networks_whose_state_begins_with_a_number(office_facts, change):
+    change(replace(next(iter(office_facts.cluster.links.values())), up=False))
+    assert counts_text(office_facts, Ref(Kind.NETWORKS)).endswith(" up, 1 with a problem")
+
+
+def test_state_of_a_failed_node_gets_room(qtbot, office_facts, change):
+    model = RecordTable(NODE_TABLE, office_facts)
+    model.show_scope(partial(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
+    model.set_shown(True)
+    view = ObjectList(model)
+    qtbot.addWidget(view)
+    view.resize(1000, 200)
+    view.show()
+    usual_width = view.columnWidth(1)
+    change(replace(office_facts.cluster.nodes[0], state=NodeState.DOWN, is_unnoticed=True))
+    text_width = view.fontMetrics().horizontalAdvance(model.index(0, 1).data())
+    assert usual_width < text_width + 2 * list_cells.MARGIN < view.columnWidth(1)
+
+
+def test_graph_of_a_large_cluster_joins_averages_and_the_latest_samples():
+    history = MetricHistory(1, FEW_OBJECTS + 1)
+    for second in range(405):
+        history.add(second, [np.full(FEW_OBJECTS + 1, float(second))])
+    times, expected = history.series(7, (0,), 0)
+    assert (times[0], times[-1]) == (5, 404)
+    assert history.values(7, 0, 0, len(times)).tolist() == expected.tolist()
 
 
 def test_growth_of_a_volume_follows_its_disks_without_counting_for_each_paint(office_facts, change, monkeypatch):
