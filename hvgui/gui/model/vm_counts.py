@@ -61,8 +61,8 @@ class VmCounts:
         running_on: dict[tuple[int, bool], str] = {}
         states = {}
         for vm in vms:
-            has_own_text = vm.task is not None or vm.is_template or vm.is_failed or vm.is_replica or vm.pending
-            if has_own_text or vm.state is not VmState.RUNNING:
+            has_own_text = vm.is_template or vm.is_failed or vm.is_replica or vm.pending
+            if has_own_text or vm.task is not None or vm.state is not VmState.RUNNING:
                 states[vm.id] = self._state(vm)
                 continue
             key = (vm.owner, vm.highly_available)

@@ -63,9 +63,9 @@ def remember_choices(kind: TableKind, header: QHeaderView) -> None:
 
 
 def apply_choices(kind: TableKind, header: QHeaderView, choices: ColumnChoices) -> None:
-    """Arrange a new header. Columns that no longer exist are left out, and new ones follow those that were moved."""
+    """Arrange a new header."""
     numbers = {column.id: number for number, column in enumerate(kind.columns)}
-    for place, column_id in enumerate(dict.fromkeys(filter(numbers.__contains__, choices.order))):
+    for place, column_id in enumerate(_order_of(list(numbers), choices.order)):
         header.moveSection(header.visualIndex(numbers[column_id]), place)
     for number, column in enumerate(kind.columns):
         is_visible = column.id not in choices.hidden if column.shown else column.id in choices.shown
@@ -76,6 +76,17 @@ def apply_choices(kind: TableKind, header: QHeaderView, choices: ColumnChoices) 
             header.setSortIndicator(number, Qt.SortOrder.AscendingOrder)
         elif column.id in choices.descending:
             header.setSortIndicator(number, Qt.SortOrder.DescendingOrder)
+
+
+def _order_of(ids: list[str], chosen: list[str]) -> list[str]:
+    """Return the chosen order without columns that are gone. A new one follows its usual neighbor."""
+    order = [column_id for column_id in dict.fromkeys(chosen) if column_id in ids]
+    place = 0
+    for column_id in ids:
+        if column_id not in order:
+            order.insert(place, column_id)
+        place = order.index(column_id) + 1
+    return order
 
 
 def _choices(defaults: dict[str, bool], visible: dict[str, bool], header: QHeaderView) -> ColumnChoices:

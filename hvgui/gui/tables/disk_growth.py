@@ -42,7 +42,8 @@ def _holds(counted: _Counted, devices_version: object, volume: Volume) -> bool:
     """A file that grows takes as much of the volume, so the used space tells when to count again."""
     if counted.devices_version is not devices_version:
         return False
-    return not counted.growth_bytes or abs(volume.used_bytes - counted.used_bytes) <= _PRECISION * counted.growth_bytes
+    changed_bytes = abs(volume.used_bytes - counted.used_bytes)
+    return changed_bytes <= _PRECISION * (counted.growth_bytes or counted.used_bytes)
 
 
 def _are_sizes_read(cluster: Cluster, volume: Volume) -> bool:

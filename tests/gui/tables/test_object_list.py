@@ -264,6 +264,7 @@ def test_choices_of_the_last_release_survive_but_its_defaults_do_not(new_list):
     model = QStandardItemModel(0, 28)
     header = QHeaderView(Qt.Orientation.Horizontal)
     header.setModel(model)
+    header.moveSection(4, 1)
     header.setSortIndicator(5, Qt.SortOrder.DescendingOrder)
     remember("tables/vms/header", header.saveState())
     untouched = {"doing": True, "uptime": True, "storage": False}
@@ -271,7 +272,7 @@ def test_choices_of_the_last_release_survive_but_its_defaults_do_not(new_list):
         remember(f"tables/vms/columns/{column}", is_visible)
     for _start in range(2):
         view = new_list()
-        assert _visible_ids(view) == ["name", "state", "cpu", "memory", "vlan", "disks", "storage"]
+        assert _visible_ids(view) == ["name", "cpu", "memory", "state", "vlan", "disks", "storage"]
         assert view.header().sortIndicatorSection() == COLUMNS.index("assigned")
         view.keep_settings()
 
