@@ -128,7 +128,7 @@ def _migrate_by_menu(chroot: Chroot, screen: Screen, pictures: Path) -> None:
         screen.keys("shift+F10")
         screen.settle()
         screen.picture(pictures / "2-menu.png")
-        screen.keys("Down", "Down", "Return")  # the second entry is Live migrate...
+        screen.keys("Down", "Return")  # the first entry is Live migrate...
         window.wait_for_other("Migrate FS01")
         screen.settle()
         screen.picture(pictures / "3-forecast.png")

@@ -81,7 +81,15 @@ class ChartGallery(QWidget):
         for chart, card in self.cards.items():
             if chart.drawing is not None and not card.isHidden():
                 figure, drawing = chart.summary()
-                card.show_graph(chart.accessibleName(), figure, _card_points(chart, drawing))
+                card.show_graph(_card_title(chart), figure, _card_points(chart, drawing))
+
+
+def _card_title(chart: Chart) -> str:
+    """A card only has the first line, so it names that if the chart has others."""
+    lines = chart.style_of_chart.lines
+    if len(lines) < 2 or lines[0].stacked:
+        return chart.accessibleName()
+    return f"{chart.accessibleName()}: {lines[0].name}"
 
 
 def _card_points(chart: Chart, drawing: Drawing) -> list[tuple[float, float]]:

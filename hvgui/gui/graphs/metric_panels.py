@@ -136,6 +136,7 @@ class NodePanel(MetricsPanel):
         if is_known:
             used = tr("{used} of {whole}", used=format_bytes(memory[-1]), whole=format_bytes(record.memory_bytes))
         self.memory.draw(Drawing(((times, memory), (times, free), reserve), start, end, figures={0: used}))
+        self.network.mark_as_assumed(is_sample_assumed(self.bridge.cluster, record, Input.NETWORK_LOAD))
         self.draw(self.network, times, sent, received)
 
 

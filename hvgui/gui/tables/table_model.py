@@ -252,6 +252,8 @@ class TableModel(QStandardItemModel):
             return tr(column.title) if column.title else ""
         if role == _TOOL_TIP:
             return tr(column.explanation) if column.explanation else None
+        if role == Qt.ItemDataRole.InitialSortOrderRole:
+            return column.first_order.value
         return _RIGHT if role == _ALIGNMENT and column.numeric else None
 
     def data(self, index: Index, role: int = _DISPLAY) -> object:
@@ -321,6 +323,11 @@ class Column(msgspec.Struct, frozen=True):
     """Returns whether the value rests on a stand-in. Its text then has the mark, and no color or gauge rates it."""
     gauge: Callable[[Any, Any, Any], Gauge | None] | None = None
     """Returns the bar or the small graph before a number, and also gets that value. Only an `ObjectList` paints it."""
+
+    @property
+    def first_order(self) -> Qt.SortOrder:
+        """The order after the first click on its title. Whoever sorts by a number looks for the largest."""
+        return Qt.SortOrder.DescendingOrder if self.numeric else Qt.SortOrder.AscendingOrder
 
     def written(self, world: Any, record: Any) -> str:
         """Return the text of a cell."""

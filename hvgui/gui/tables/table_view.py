@@ -181,9 +181,9 @@ class TableView(QTreeView):
     def sort_by(self, number: int) -> None:
         """Sort like a click on the column's title. The second time reverses the order."""
         header = self.header()
-        order = Qt.SortOrder.AscendingOrder
-        if header.sortIndicatorSection() == number and header.sortIndicatorOrder() == order:
-            order = Qt.SortOrder.DescendingOrder
+        order = self._model.columns[number].first_order
+        if header.sortIndicatorSection() == number:
+            order = Qt.SortOrder.DescendingOrder if header.sortIndicatorOrder() is _ASCENDING else _ASCENDING
         self.sortByColumn(number, order)
 
     def startDrag(self, _actions: Qt.DropAction) -> None:

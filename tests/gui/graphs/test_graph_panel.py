@@ -122,7 +122,7 @@ def test_a_small_graph_opens_large_and_stays_so_for_the_next_object(qtbot, bridg
     play(bridge, session, seconds(3))
     panel.refresh_if_seen()
     cards = panel.charts.cards
-    assert [card.title for card in cards.values()] == ["Processor", "Memory", "Network"]
+    assert [card.title for card in cards.values()] == ["Processor: Used", "Memory: Used", "Network: Sent"]
     assert cards[panel.memory].figure == "10 GB of 32 GB"
     qtbot.keyClick(cards[panel.memory], Qt.Key.Key_Return)
     assert [chart for chart in cards if chart.isVisible()] == [panel.memory]

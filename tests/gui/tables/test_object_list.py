@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
+from PySide6.QtCore import QPoint, Qt
 from PySide6.QtGui import QStandardItemModel
 from PySide6.QtWidgets import QHeaderView
 
@@ -143,6 +143,21 @@ def test_only_trouble_has_color(office_facts, measure, change):
     change(replace(vm, state=VmState.CRITICAL, assigned_bytes=0))
     assert _cell(office_facts, "state", vm).tint is Rating.BAD
     assert [_cell(office_facts, column, vm).gauge for column in ("cpu", "memory")] == [None, None]
+
+
+@pytest.mark.parametrize(("column", "first_order"), [("disks", "DescendingOrder"), ("owner", "AscendingOrder")])
+def test_the_first_click_puts_large_numbers_and_early_names_first(qtbot, new_list, column, first_order):
+    view = new_list()
+    header = view.header()
+    number = COLUMNS.index(column)
+    title = QPoint(header.sectionViewportPosition(number) + header.sectionSize(number) // 2, header.height() // 2)
+    qtbot.mouseClick(header.viewport(), Qt.MouseButton.LeftButton, pos=title)
+    assert (header.sortIndicatorSection(), header.sortIndicatorOrder().name) == (number, first_order)
+    view.sort_by(number)
+    assert header.sortIndicatorOrder().name != first_order
+    view.sort_by(0)
+    view.sort_by(number)
+    assert header.sortIndicatorOrder().name == first_order
 
 
 def test_export_sorting_and_screen_readers_keep_the_numbers(new_list, office_facts, measure, change):

@@ -472,7 +472,7 @@ VIEW_COMMANDS = (
         VIEW_MENU,
         choices=_sorts,
         reason=_no_sort,
-        explanation="Sorts the visible list. Select the same column again to reverse the order.",
+        explanation="Sorts the visible list, or chooses its columns. The same column again reverses the order.",
     ),
     Command(
         "view.export-list",

@@ -29,6 +29,7 @@ def _either(first: tuple[str, str], second: tuple[str, str]) -> HeaderButton:
     return HeaderButton((first[0], second[0]), (first[1], second[1]))
 
 
+_EXPORT_LIST = _button("view.export-list", "Export list")
 _FAIL_OR_RESTORE = _either(("failure.simulate", "Simulate failure"), ("failure.restore", "Restore"))
 BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     Kind.VM: (
@@ -49,32 +50,32 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
     ),
     Kind.SERVICES: (
         _button("file.import-vm", "Import"),
-        _button("view.export-list", "Export list"),
+        _EXPORT_LIST,
     ),
     Kind.FOLDER: (
         _button("folder.new", "New folder"),
         _button("folder.change", "Rename"),
         _button("folder.delete", "Delete"),
-        _button("view.export-list", "Export list"),
+        _EXPORT_LIST,
     ),
     Kind.SEARCH: (
         _button("folder.change", "Change"),
         _button("folder.delete", "Delete"),
-        _button("view.export-list", "Export list"),
+        _EXPORT_LIST,
     ),
     Kind.NODES: (
         _button("cluster.add-node", "Add node"),
         _button("cluster.maintenance", "Plan maintenance"),
-        _button("view.export-list", "Export list"),
+        _EXPORT_LIST,
     ),
     Kind.PLACE: (
         _FAIL_OR_RESTORE,
         _button("cluster.what-if", "What if it fails"),
-        _button("view.export-list", "Export list"),
+        _EXPORT_LIST,
     ),
     Kind.EVENTS: (_button("cluster.incident-report", "Report...", goes_last=True),),
-    Kind.STORAGE: (_button("csv.add", "Add storage"), _button("lun.create", "New LUN")),
-    Kind.VOLUMES: (_button("csv.add", "Add storage"),),
+    Kind.STORAGE: (_button("csv.add", "Add storage"), _button("lun.create", "New LUN"), _EXPORT_LIST),
+    Kind.VOLUMES: (_button("csv.add", "Add storage"), _EXPORT_LIST),
     Kind.SAN: (
         _button("lun.create", "New LUN"),
         _FAIL_OR_RESTORE,
@@ -101,7 +102,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _FAIL_OR_RESTORE,
         _button("network.settings", "Settings", goes_last=True),
     ),
-    Kind.SWITCHES: (_button("switch.new", "New virtual switch"),),
+    Kind.SWITCHES: (_button("switch.new", "New virtual switch"), _EXPORT_LIST),
     Kind.SWITCH: (
         _button("switch.connect", "Connect VMs"),
         _button("switch.settings", "Settings"),
@@ -114,8 +115,8 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
 }
 """The buttons from left to right. The More menu has all of the object's commands."""
 _WITH_POOL = {
-    Kind.STORAGE: (_button("pool.new-volume", "New volume"),),
-    Kind.VOLUMES: (_button("pool.new-volume", "New volume"),),
+    Kind.STORAGE: (_button("pool.new-volume", "New volume"), _EXPORT_LIST),
+    Kind.VOLUMES: (_button("pool.new-volume", "New volume"), _EXPORT_LIST),
     Kind.LUN: (_button("csv.add", "Add to Cluster Shared Volumes"),),
 }
 """The buttons that differ on a cluster with Storage Spaces Direct."""
@@ -162,6 +163,6 @@ SEVERAL_VMS = (
     _button("vm.shut-down", "Shut down"),
     _button("vm.start", "Start"),
     _button("vm.snapshot", "Snapshot"),
-    _button("view.export-list", "Export list"),
+    _EXPORT_LIST,
 )
 """Buttons for several selected VMs."""
