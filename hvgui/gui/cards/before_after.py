@@ -11,7 +11,7 @@ from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QButtonGroup, QFrame, QPushButton, QScrollArea, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vm_lookup import namesake_labels
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -37,7 +37,7 @@ _MIN_HEIGHT = 200
 
 @dataclass(frozen=True)
 class ClusterChange:
-    """What will be different. Only VMs that use memory are drawn."""
+    """What will be different."""
 
     cluster: Cluster
     """As it is before the change."""
@@ -123,7 +123,9 @@ class ChangeCards(CardsView):
 
     def _card(self, change: ClusterChange, node_id: NodeId, going: list[VmId], *, is_after: bool) -> NodeCard:
         node = change.cluster.nodes[node_id]
-        tiles = self._tiles[is_after].get(node_id, [])
+        all_tiles = self._tiles[is_after].get(node_id, [])
+        tiles = [tile for tile in all_tiles if _has_area(change, change.vms[VmId(tile.vm)])]
+        resting = tuple(tile for tile in all_tiles if not _has_area(change, change.vms[VmId(tile.vm)]))
         coming = (change.vms[vm] for vm in going if change.targets[vm] == node_id)
         card = NodeCard(
             node_id,
@@ -131,9 +133,15 @@ class ChangeCards(CardsView):
             node.memory_for_vms_bytes,
             (*tiles, *(VmTile(vm.id, change.labels[vm.id], vm.memory_bytes, is_outline=True) for vm in coming)),
             bytes(_MOVES if tile.vm in change.targets else _STAYS for tile in tiles),
-            count=node_vms_text(change.cluster, node_id, len(tiles)),
+            resting,
+            count=node_vms_text(change.cluster, node_id, len(all_tiles)),
         )
         return change.dress(with_look(card, look_of(change.cluster, node_ref(node_id))), is_after)
+
+
+def _has_area(change: ClusterChange, vm: VirtualMachine) -> bool:
+    """As on the overview, a failed node shows what it had, and VMs that are off lie in a thin row."""
+    return vm.state.holds_memory or (vm.state is VmState.CRITICAL and not change.cluster.nodes[vm.owner].is_up)
 
 
 def _tiles_of(change: ClusterChange, *, is_after: bool) -> dict[NodeId, list[VmTile]]:
@@ -141,10 +149,9 @@ def _tiles_of(change: ClusterChange, *, is_after: bool) -> dict[NodeId, list[VmT
     looks_on = {node: vm_looks_on(change.cluster, node) for node in change.cluster.nodes}
     tiles_by_node: dict[NodeId, list[VmTile]] = {}
     for vm in change.vms.values():
-        if vm.state.holds_memory:
-            mark = troubles.get(vm.id) or tile_mark(vm, looks_on[vm.owner](vm))
-            tile = VmTile(vm.id, change.labels[vm.id], vm.memory_bytes, *mark)
-            tiles_by_node.setdefault(targets.get(vm.id, vm.owner), []).append(tile)
+        mark = troubles.get(vm.id) or tile_mark(vm, looks_on[vm.owner](vm))
+        tile = VmTile(vm.id, change.labels[vm.id], vm.memory_bytes, *mark)
+        tiles_by_node.setdefault(targets.get(vm.id, vm.owner), []).append(tile)
     return tiles_by_node
 
 

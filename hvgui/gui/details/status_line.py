@@ -223,7 +223,7 @@ class StatusLine(QFrame):
         self.status = status
         self.need_changed.emit()
         self._show_actions(() if status is None else status.actions)
-        self.setHidden(status == NOTHING_TO_SAY)
+        self.setHidden(status == NOTHING_TO_SAY or not self.is_needed)
         if self.isHidden() and self.details is not None:
             self.details.hide()
         self._content.setVisible(status is not None)

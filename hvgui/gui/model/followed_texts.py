@@ -59,7 +59,7 @@ FOLLOWED_TEXTS = {
     "The lab can't simulate that {case}. {why}": "hvgui can't simulate that {case}. {why}",
     "With the values that the lab assumes, {harm}.": "With the values that hvgui assumes, {harm}.",
     "Based on the state at {moment} on the lab's clock.": "Based on the state at {moment}.",
-    "{count} at lab time {time}: {shown}.": "{count} at {time}: {shown}.",
+    "{count} at lab time {time}": "{count} at {time}",
     "Opens the last validation report of this lab in your browser.": (
         "Opens the last validation report of this cluster in your browser."
     ),

@@ -64,6 +64,8 @@ class Ballot:
     """Its state for a narrow box, if that differs."""
     is_known: bool = True
     """False: the import had to assume it, or the cluster doesn't answer."""
+    awaits_takeover: bool = False
+    """Whether it's a witness disk whose vote is counted although the nodes have yet to bring it online."""
 
     @property
     def drawing(self) -> tuple[str, str]:
@@ -184,7 +186,12 @@ def _witness_ballot(cluster: Cluster, status: QuorumStatus) -> Ballot:
         ref = Ref(Kind.LUN, lun)
         look = look_of(cluster, ref)
         rating = worst_rating(rating, look.rating or rating)
-        return Ballot(cluster.luns[lun].name, state, votes, counts, vote_text, look.drawing, rating, ref)
+        ballot = Ballot(cluster.luns[lun].name, state, votes, counts, vote_text, look.drawing, rating, ref)
+        if status.has_witness and rating.is_trouble:
+            # The count looks ahead to when the cluster has reacted, but the state is the one that Storage shows.
+            vote_text = tr("1 vote after takeover") if counts else vote_text
+            return replace(ballot, state=look.text, vote_text=vote_text, awaits_takeover=counts)
+        return ballot
     is_cloud = status.model is QuorumModel.NODE_AND_CLOUD
     name = cluster.quorum.cloud_account if is_cloud else cluster.quorum.witness_share
     name = name or (tr("Cloud witness") if is_cloud else tr("File share witness"))

@@ -100,6 +100,8 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     (node,) = overall.worst.nodes
     rating = overall.rating
     detail = f"{overall.harmless:,} of {count_of(overall.judged, 'node')} can fail safely"
+    if overall.value is VerdictValue.YES:
+        detail = "Any one node can fail safely"  # `3 of 3` would read as all at once.
     if overall.value is VerdictValue.UNKNOWN:
         reason = verdicts[node].reasons[0]
         detail = capitalized(reason_clause(evidence.cluster, reason))

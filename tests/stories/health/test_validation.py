@@ -15,8 +15,11 @@ from pytestqt.qtbot import QtBot
 
 from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationReport, Verdict
 from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.details import status_line
+from hvgui.gui.details.status import Status
 from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.features.health.validation_panel import ValidationPanel
 from hvgui.gui.model.labels.validation import VERDICTS
@@ -185,6 +188,12 @@ def test_arrow_keys_go_through_the_parts_whose_buttons_stay_in_place(qtbot: QtBo
         assert (page.part, page.switch.mapTo(app.window, QPoint())) == (part, place)
         assert sum(banner.isVisible() for banner in page.findChildren(MessageBanner)) == 1
         assert not line.isVisible()
+
+    # News that is no trouble doesn't push the buttons down.
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(status_line, "status_of", lambda *_: Status("A VM is migrating.", "", Rating.IN_PROGRESS))
+        line.show_ref(Ref(Kind.CLUSTER))
+        assert line.sentence and not line.isVisible()
 
     # A failure is no second answer, so it's shown above any part.
     app.bridge.submit(CrashNode(NodeId(0)))

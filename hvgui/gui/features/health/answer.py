@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.health.report import HealthReport, HealthSeverity
+from hvgui.requests.health.report import PATCH_NIGHT, HealthReport, HealthSeverity
 
 _LABELS = {
     HealthSeverity.CRITICAL: ("critical", "critical"),
@@ -31,14 +31,30 @@ def health_brief(report: HealthReport | None, *, is_outdated: bool) -> Brief:
         reason = tr("Some facts weren't read, and they could change that.")
         figures = _figures(report) or (Figure("0", tr("open findings")),)
         return Brief(tr("Nothing serious is known"), Rating.UNKNOWN, outcome=reason, figures=figures)
-    return Brief(report.verdict_in_lab.removesuffix("."), report.rating, figures=_figures(report))
+    return _without_urgent_findings(report)
 
 
-def with_caveat(brief: Brief, caveat: str) -> Brief:
-    """Return the answer of another part. It isn't green while the real cluster has findings that the lab doesn't."""
-    if caveat and brief.rating is Rating.GOOD:
-        return replace(brief, rating=Rating.WARNING, outcome=caveat)
-    return brief
+def with_caveat(good_news: Brief) -> Brief:
+    """Return the good answer of another part for a lab that lacks findings of its real cluster."""
+    headline = tr("{headline}, but the real cluster has other findings", headline=good_news.sentence)
+    return replace(good_news, sentence=headline, rating=Rating.WARNING)
+
+
+def _without_urgent_findings(report: HealthReport) -> Brief:
+    """Return an answer that is no better than the cards below it, and that says how much was left unchecked."""
+    verdict = report.verdict_in_lab
+    if not (report.findings or report.only_in_lab or PATCH_NIGHT in report.not_checked):
+        verdict = tr("{cluster} has no findings.", cluster=report.cluster)
+    coverage = ""
+    if count := len(report.not_checked):
+        coverage = counted(count, "{count} item wasn't checked.", "{count} items weren't checked.")
+    troubled_cards = [card for card in report.shown_cards if card.rating.is_trouble]
+    if not troubled_cards:
+        return Brief(verdict.removesuffix("."), report.rating, outcome=coverage, figures=_figures(report))
+    worst = max(troubled_cards, key=lambda card: card.rating.rank)
+    headline = tr("{question}: {answer}", question=worst.question, answer=worst.answer)
+    # Never red: what makes a card red is a finding too, so here it's a risk that the user has accepted.
+    return Brief(headline, Rating.WARNING, outcome=f"{verdict} {coverage}".rstrip(), figures=_figures(report))
 
 
 def _of_trouble(report: HealthReport) -> Brief:

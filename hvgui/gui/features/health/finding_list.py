@@ -14,6 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.panels import Panel, PanelRow, ShareBar
 from hvgui.gui.features.health.answer import health_brief
+from hvgui.gui.features.health.checked_list import CheckedList
 from hvgui.gui.features.health.finding_row import HealthRow, RowState
 from hvgui.gui.features.health.fixes import LabFixes, MadeFix
 from hvgui.gui.features.health.only_in_lab import OnlyInLabRow
@@ -28,7 +29,6 @@ from hvgui.gui.widgets.controls import (
     Gap,
     Label,
     ScrollArea,
-    WrappedLabel,
     enable_unless,
     hbox,
     link_button,
@@ -39,7 +39,6 @@ from hvgui.gui.widgets.controls import (
 )
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
 _ROWS_AT_ONCE = 12
@@ -69,6 +68,7 @@ class FindingGroup(QWidget):
         self._head, self.fold = self._line(f"{name} findings", self._fold)
         self._foot, self.more = self._line(f"more {name} findings", self._show_more)
         self._can_fold = not is_open
+        self._was_toggled = False
         self._column = vbox(margins=0, spacing=0)
         self.setLayout(vbox(self._head, self._column, self._foot, margins=0, spacing=0))
 
@@ -134,7 +134,13 @@ class FindingGroup(QWidget):
         self.more.setText("  " + counted(rest, "{count} more", "{count} more"))
         self.more.setIcon(icon("chevron-right", Ink.MUTED))
 
+    def open_by_default(self) -> None:
+        """Show its findings, unless the user has decided otherwise."""
+        if not self._was_toggled:
+            self.limit = max(self.limit, _ROWS_AT_ONCE)
+
     def _fold(self) -> None:
+        self._was_toggled = True
         self.limit = 0 if self.limit else _ROWS_AT_ONCE
         self.toggled.emit()
 
@@ -164,7 +170,7 @@ class FixFirstPanel(Panel):
         with_name(sheet, "health findings", tr("Findings, worst first"))
         self.only_in_lab = OnlyInLabRow(sheet)
         self.only_in_lab.runbook_wanted.connect(lambda: self.asked.emit("runbook", None))
-        self.checked = CheckedRow(sheet)
+        self.checked = CheckedList(sheet)
         self.groups = (
             FindingGroup("serious", ("", ""), sheet, is_open=True),
             FindingGroup("smaller", ("{count} smaller finding", "{count} smaller findings"), sheet),
@@ -172,7 +178,7 @@ class FixFirstPanel(Panel):
         )
         for group in self.groups:
             group.toggled.connect(self.refresh)
-        sheet.setLayout(vbox(self.only_in_lab, self.checked, *self.groups, spring(), margins=0, spacing=0))
+        sheet.setLayout(vbox(self.only_in_lab, *self.groups, self.checked, spring(), margins=0, spacing=0))
         self._scroll.set_content(sheet)
         self.banner = MessageBanner(self, "health verdict")
         self.controls = self._make_controls()
@@ -248,6 +254,10 @@ class FixFirstPanel(Panel):
         findings = () if report is None else report.findings
         for number, group in enumerate(self.groups):
             group.set_findings([finding for finding in findings if _group_of(finding) == number])
+        serious, smaller, _ = self.groups
+        has_room = not (serious.findings or self._monitor.error or (report is not None and report.only_in_lab))
+        if has_room and report is not None and report.is_complete:
+            smaller.open_by_default()
         visible = {finding.key: finding for group in self.groups for finding in group.shown}
         had_focus = any(row.isAncestorOf(self.window().focusWidget()) for row in self.rows.values())
         was_selected = self.selected
@@ -268,6 +278,8 @@ class FixFirstPanel(Panel):
             row.deleteLater()
         self.only_in_lab.show_report(report, has_runbook=self._fixes.runbook_steps > 0)
         self._show_answer(report)
+        self.checked.show_report(report, is_outdated=self._monitor.is_outdated)
+        self.checked.setVisible(has_room)
         self._show_controls()
         self._show_fixed(made_fixes, {finding.key for finding in findings})
 
@@ -309,8 +321,6 @@ class FixFirstPanel(Panel):
             brief = health_brief(report, is_outdated=self._monitor.is_outdated)
             self.banner.withdraw_remedy()
         self.banner.show_brief(brief)
-        has_passed = report is not None and brief.rating is Rating.GOOD and not report.only_in_lab
-        self.checked.show_phrases(report.checked if report is not None and has_passed else ())
 
     def _show_controls(self) -> None:
         steps = self._fixes.runbook_steps
@@ -380,18 +390,3 @@ def _group_of(finding: HealthFinding) -> int:
     if finding.is_accepted:
         return 2
     return int(finding.severity is HealthSeverity.INFO)
-
-
-class CheckedRow(QWidget):
-    """Lists what was checked, so that a good answer has its reasons."""
-
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.phrases = WrappedLabel("", self, tone=Ink.MUTED, name="health checked")
-        heading = Label(tr("What was checked"), self, role="heading")
-        self.setLayout(vbox(heading, self.phrases, margins=(11, 8, 9, 12), spacing=6))
-
-    def show_phrases(self, phrases: Sequence[str]) -> None:
-        """Show a line for each check, or nothing at all."""
-        self.setVisible(bool(phrases))
-        self.phrases.setText("\n".join(f"✓  {capitalized(phrase)}" for phrase in phrases))

@@ -215,6 +215,7 @@ class HealthPage(QWidget):
         if self.validation is None:
             self.validation = panel = ValidationPanel(self._bridge, self.frame)
             self.frame.add(HealthPart.VALIDATION, panel.banner, panel.controls, panel)
+            self._context.window.theme.changed.connect(panel.recolor_icons)
         return self.validation
 
     def build_what_if(self) -> WhatIfPanel:

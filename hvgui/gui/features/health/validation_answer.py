@@ -5,6 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.results.brief import Brief, Figure, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationReport, Verdict
+from hvgui.gui.features.health.answer import with_caveat
 from hvgui.gui.model.labels.validation import TONES
 from hvgui.gui.style.translate import tr
 
@@ -26,15 +27,25 @@ _FIGURE_LABELS = {
 _MAX_FIGURES = 3
 
 
-def validation_brief(report: ValidationReport) -> Brief:
-    """Return the answer. A part of the tests can find trouble, but only all of them make it green."""
+def validation_brief(report: ValidationReport, *, lacks_real_findings: bool = False) -> Brief:
+    """Return the answer. A part of the tests can find trouble, but only all of them make it green.
+
+    `lacks_real_findings`: the real cluster has findings that its lab doesn't.
+    """
     headline = tr(_HEADLINES[report.verdict])
     rating = TONES.get(report.verdict, Rating.UNKNOWN)
     sentences = [sentence for sentence in sentences_of(tr(report.conclusion)) if sentence != f"{headline}."]
     if rating is Rating.GOOD and not report.is_complete:
         rating = Rating.UNKNOWN
         sentences = sentences[1:]
-    return Brief(headline, rating, outcome=" ".join(sentences), figures=_figures(report))
+    elif rating is Rating.GOOD and report.counts[Verdict.NOT_CHECKED]:
+        rating = Rating.UNKNOWN
+        headline = tr("The tests that could run found no problem")
+        sentences = [tr("hvgui has no data for the others. Run Test-Cluster on the real cluster for those.")]
+    brief = Brief(headline, rating, outcome=" ".join(sentences), figures=_figures(report))
+    if lacks_real_findings and report.verdict is Verdict.SUCCESS:
+        return with_caveat(brief)
+    return brief
 
 
 def outdated_brief(report: ValidationReport) -> Brief:

@@ -126,18 +126,21 @@ class ValidationResults:
         self._ranks: list[int] = []
         self.groups: dict[Verdict, QTreeWidgetItem] = {}
         self._rows: dict[str, QTreeWidgetItem] = {}
+        self._verdicts: dict[str, Verdict] = {}
 
     def clear(self) -> None:
         """Remove all results."""
         self._ranks.clear()
         self.groups.clear()
         self._rows.clear()
+        self._verdicts.clear()
         self.tree.clear()
 
     def add(self, result: ValidationResult) -> None:
         """Add a test, expanded if it has found problems or lacks a fact that should have been read."""
         branch = QTreeWidgetItem([result.title, tr(VERDICTS[result.verdict])])
         self._rows[result.id] = branch
+        self._verdicts[result.id] = result.verdict
         branch.setIcon(0, icon(*ICONS[result.verdict]))
         reasons = [str(finding) for finding in result.findings if finding.verdict is Verdict.NOT_CHECKED]
         branch.setToolTip(0, " ".join((f"{label(result.category)}: {result.about}", *reasons[:1])))
@@ -165,6 +168,19 @@ class ValidationResults:
         group = self.groups[verdict]
         group.addChild(branch)
         group.setText(0, counted(group.childCount(), "{count} test", "{count} tests"))
+
+    def unfold_if_all_is_well(self) -> None:
+        """Show the names of all tests if there is no trouble that they would bury."""
+        if self.tree.topLevelItemCount() == len(self.groups):
+            for group in self.groups.values():
+                group.setExpanded(True)
+
+    def recolor_icons(self) -> None:
+        """Give all rows the icons of the present color scheme."""
+        for test_id, row in self._rows.items():
+            row.setIcon(0, icon(*ICONS[self._verdicts[test_id]]))
+        for verdict, group in self.groups.items():
+            group.setIcon(0, icon(*ICONS[verdict]))
 
     def select(self, test_id: str) -> None:
         """Select a test and show its findings, if it has a result."""

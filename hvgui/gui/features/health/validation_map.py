@@ -26,7 +26,7 @@ _ORDER = tuple(test_id for row in _ROWS.values() for test_id in row)
 _PLACES = {test_id: (row, column) for row, tests in enumerate(_ROWS.values()) for column, test_id in enumerate(tests)}
 _COLUMNS = max(map(len, _ROWS.values()))
 _MIN_HEIGHT = 200
-_MAX_ROW_HEIGHT = 76
+_MAX_ROW_HEIGHT = 130
 _TILE_GAP = 3
 _ICON_PIXELS = 14
 
@@ -77,7 +77,7 @@ class ValidationMap(PaintedChart):
         row, column = _PLACES[item]
         step = (self.width() + _TILE_GAP) / _COLUMNS
         heading = self._heading_place(row)
-        height = min(1.5 * step, self._row_height - heading.height() - 2 * _TILE_GAP)
+        height = min(2.5 * step, self._row_height - heading.height() - 2 * _TILE_GAP)
         return QRectF(column * step, heading.bottom(), step - _TILE_GAP, height)
 
     def text_of(self, item: str) -> str:

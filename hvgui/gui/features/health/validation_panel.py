@@ -13,7 +13,6 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.validation import ValidationResult, Verdict
 from hvgui.gui.cards.panels import Panel
-from hvgui.gui.features.health.answer import with_caveat
 from hvgui.gui.features.health.validation_answer import outdated_brief, validation_brief
 from hvgui.gui.features.health.validation_lists import ValidationResults, ValidationSelection
 from hvgui.gui.features.health.validation_map import ValidationMap
@@ -154,6 +153,7 @@ class ValidationPanel(QWidget):
         for result in report.results:
             if result.verdict is Verdict.CANCELLED:  # These never ran, so they weren't announced.
                 self._on_test_result(result)
+        self.results.unfold_if_all_is_well()
         self.results.select_worst()
         counts = tr(
             "{count} at lab time {time}",
@@ -161,7 +161,7 @@ class ValidationPanel(QWidget):
             time=clock_text(report.lab_time_ns),
         )
         self.counts.show_message(counts)
-        self.banner.show_brief(with_caveat(validation_brief(report), finished.caveat))
+        self.banner.show_brief(validation_brief(report, lacks_real_findings=bool(finished.caveat)))
         self._show_if_outdated()
         self._show_buttons()
         if finished.path is None:
@@ -190,6 +190,10 @@ class ValidationPanel(QWidget):
         enable_unless(self.again, running or no_tests)
         enable_unless(self.view, no_report or not_kept)
         enable_unless(self.save, no_report)
+
+    def recolor_icons(self) -> None:
+        """Follow a change of the color scheme."""
+        self.results.recolor_icons()
 
     def _toggle_selection(self) -> None:
         self._show_selection(is_shown=self.selection.tree.isHidden())

@@ -25,7 +25,7 @@ _BAR_HEIGHT = 44.0
 _MARK_OVERHANG = 5.0
 _BAND_WIDTH = 14.0
 _MIN_BAND_HEIGHT = 16.0
-_MAX_BAND_HEIGHT = 150.0
+_MAX_BAND_HEIGHT = 240.0
 """The bands lead from the voters up to the bar."""
 _MIN_BOX_WIDTH = 160.0
 _MAX_BOX_WIDTH = 340.0
@@ -197,7 +197,7 @@ def _paint_voter(painter: QPainter, inks: CardStyle, ballot: Ballot, place: QRec
     state_color = inks.tone(ballot.rating) if has_trouble else inks.muted
     if is_chosen:
         box(painter, place, 6, inks.card, inks.accent, 2)
-    elif ballot.counts and ballot.is_known:
+    elif ballot.counts and ballot.is_known and not ballot.awaits_takeover:
         box(painter, place, 6, inks.card, state_color if has_trouble else inks.border)
     else:
         box(painter, place, 6, inks.card, state_color, is_dashed=True)

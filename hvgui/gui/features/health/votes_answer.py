@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Brief, Figure
+from hvgui.cluster.results.brief import Brief, Figure, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import has_lost_witness
 from hvgui.cluster.values.marks import marked
@@ -19,13 +19,23 @@ def votes_brief(cluster: Cluster, count: VoteCount) -> Brief:
     present = tr("{present} of {votes}", present=tally.present, votes=tally.votes)
     if count.tone is Rating.UNKNOWN:
         figure = Figure(marked(present), tr("votes present"))
-        return Brief(tr("The votes aren't known"), count.tone, outcome=count.explanation, figures=(figure,))
+        reason = " ".join(sentences_of(count.explanation)[:1])
+        return Brief(tr("The votes aren't known"), count.tone, outcome=reason, figures=(figure,))
+    awaits_witness = any(ballot.awaits_takeover for ballot in count.ballots)
+    label = tr("votes after takeover") if awaits_witness else tr("votes present")
     figures = (
-        Figure(present, tr("votes present"), count.tone if tally.present < tally.votes else None),
+        Figure(present, label, count.tone if tally.present < tally.votes else None),
         Figure(f"{tally.needed}", tr("needed")),
     )
     headline, quiet_line = _of_running(cluster, count) if count.status.active else _of_stopped(cluster, count)
+    if awaits_witness and count.status.active:
+        quiet_line = f"{tr('The witness is offline until another node takes it over.')} {quiet_line}"
     return Brief(headline, count.tone, outcome=quiet_line, figures=figures)
+
+
+def votes_remedy(count: VoteCount) -> str:
+    """Return what to do about votes that aren't known. It's too long for the answer, which only has the reason."""
+    return " ".join(sentences_of(count.explanation)[1:])
 
 
 def _of_stopped(cluster: Cluster, count: VoteCount) -> tuple[str, str]:

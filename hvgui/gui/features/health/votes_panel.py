@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import Signal
-from PySide6.QtGui import QShowEvent
+from PySide6.QtGui import QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -15,7 +15,7 @@ from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.health.answer import with_caveat
 from hvgui.gui.features.health.survival_table import SurvivalTable
 from hvgui.gui.features.health.vote_diagram import VoteDiagram
-from hvgui.gui.features.health.votes_answer import votes_brief
+from hvgui.gui.features.health.votes_answer import votes_brief, votes_remedy
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.failover import heartbeat_sentence
 from hvgui.gui.model.votes import VoteCount, count_votes, survivals
@@ -35,6 +35,8 @@ from hvgui.gui.widgets.controls import (
 from hvgui.gui.widgets.message_banner import MessageBanner
 
 _COMPARE = "Compare quorum models"
+_LINES_FOR_BOTH = 34
+"""A panel with room for this many lines of text shows the models below the votes, without being asked."""
 
 
 class VotesPanel(Panel):
@@ -57,9 +59,11 @@ class VotesPanel(Panel):
         self.diagram = VoteDiagram(content)
         self.table = SurvivalTable(content)
         self.table.hide()
+        self._wants_models = False
+        self.remedy = selectable(WrappedLabel(parent=content, name="quorum remedy"))
         self.model = selectable(WrappedLabel(parent=content, tone=Ink.MUTED, name="quorum model"))
         self.heartbeat = selectable(WrappedLabel(parent=content, tone=Ink.MUTED, name="heartbeat sentence"))
-        remarks = vbox(self.model, self.heartbeat, spacing=2)
+        remarks = vbox(self.remedy, self.model, self.heartbeat, spacing=2)
         content.setLayout(vbox((self.diagram, 1), self.table, spring(0), remarks, margins=(13, 9, 13, 7), spacing=10))
         area.set_content(content)
         self.setLayout(vbox(area, margins=(1, 3, 1, 3)))
@@ -76,10 +80,20 @@ class VotesPanel(Panel):
             self.refresh()
 
     def _toggle_models(self) -> None:
-        shows_models = self.table.isHidden()
-        self.diagram.setVisible(not shows_models)
-        self.table.setVisible(shows_models)
-        self.compare.setText(tr("Show the votes") if shows_models else tr(_COMPARE))
+        self._wants_models = not self._wants_models
+        self._show_what_fits()
+
+    def _show_what_fits(self) -> None:
+        fits_both = self.height() >= _LINES_FOR_BOTH * self.fontMetrics().height()
+        self.diagram.setVisible(fits_both or not self._wants_models)
+        self.table.setVisible(fits_both or self._wants_models)
+        self.compare.setVisible(not fits_both)
+        self.compare.setText(tr("Show the votes") if self._wants_models else tr(_COMPARE))
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Use the room of a large window."""
+        super().resizeEvent(event)
+        self._show_what_fits()
 
     def showEvent(self, event: QShowEvent) -> None:
         """Show what has changed meanwhile."""
@@ -90,7 +104,11 @@ class VotesPanel(Panel):
         """Update everything."""
         cluster = self._cluster_view.cluster
         count = count_votes(cluster, self._cluster_view.quorum_status)
-        self.banner.show_brief(with_caveat(votes_brief(cluster, count), self._cluster_view.health.caveat))
+        brief = votes_brief(cluster, count)
+        if brief.rating is Rating.GOOD and self._cluster_view.health.caveat:
+            brief = with_caveat(brief)
+        self.banner.show_brief(brief)
+        self.remedy.setText(votes_remedy(count))
         self.model.setText(_model_text(cluster, count))
         self.diagram.show_count(count)
         self.table.show_rows(survivals(cluster), count.status.model)

@@ -5,7 +5,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
-from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import (
     NOT_READ,
@@ -16,11 +17,13 @@ from hvgui.cluster.results.validation import (
     Verdict,
 )
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.gui.features.health.answer import health_brief, with_caveat
+from hvgui.cluster.values.ids import LunId, NodeId, SanId
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.health.answer import health_brief
 from hvgui.gui.features.health.validation_answer import outdated_brief, validation_brief
 from hvgui.gui.features.health.votes_answer import votes_brief
 from hvgui.gui.model.votes import count_votes
-from hvgui.requests.health.report import HealthReport
+from hvgui.requests.health.report import HealthCard, HealthReport
 from small_cluster import small_record
 
 _CLEAN = HealthReport("TEST", 0, (), (), is_complete=True)
@@ -34,8 +37,33 @@ def test_health_is_green_only_if_it_is_complete_current_and_fully_read():
 
 
 def test_answer_is_not_green_if_only_the_lab_was_fixed():
-    brief = with_caveat(Brief("Fine", Rating.GOOD), "This is the lab's answer.")
-    assert (brief.rating, brief.outcome) == (Rating.WARNING, "This is the lab's answer.")
+    for report in (_validation(Verdict.SUCCESS), _validation(Verdict.SUCCESS, Verdict.NOT_CHECKED)):
+        brief = validation_brief(report, lacks_real_findings=True)
+        assert (brief.rating, brief.outcome) == (Rating.WARNING, validation_brief(report).outcome)
+        assert brief.sentence.endswith("but the real cluster has other findings")
+
+
+@pytest.mark.parametrize("rating", Rating)
+def test_health_claims_no_more_than_its_cards_and_its_coverage(rating):
+    card = HealthCard("patch-night", "In a patch night", Rating.GOOD, "SQL01 is interrupted")
+    report = replace(_CLEAN, cards=(card,), night_card=replace(card, rating=rating), not_checked=("backups",))
+    brief = health_brief(report, is_outdated=False)
+    assert (brief.rating is Rating.GOOD) is not rating.is_trouble
+    assert (card.answer in brief.sentence) is rating.is_trouble
+    assert brief.summary.endswith("TEST has no findings. 1 item wasn't checked.")
+    assert report.rating is Rating.GOOD
+
+
+def test_witness_of_a_failed_node_is_offline_as_in_storage_and_its_vote_is_explained():
+    record = small_record(nodes=4)
+    witness = Lun(LunId(1), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0))
+    cluster = Cluster(replace(record, luns=(*record.luns, witness)))
+    cluster.put(replace(cluster.nodes[NodeId(0)], state=NodeState.DOWN, is_unnoticed=True))
+    count = count_votes(cluster, quorum_status(cluster))
+    assert count.ballots[-1].text == "Witness: Offline, 1 vote after takeover"
+    assert votes_brief(cluster, count).figures_text == "4 of 5 votes after takeover, 3 needed"
+    cluster.put(replace(witness, owner=NodeId(1)))
+    assert count_votes(cluster, quorum_status(cluster)).ballots[-1].text == "Witness: Available, 1 vote"
 
 
 def test_votes_that_were_not_read_are_gray_and_marked():
@@ -62,6 +90,7 @@ def test_validation_is_gray_if_it_is_partial_in_doubt_or_outdated():
     briefs = (
         validation_brief(_validation(Verdict.SUCCESS, is_complete=False)),
         validation_brief(_validation(Verdict.SUCCESS, Verdict.NOT_CHECKED, code=NOT_READ)),
+        validation_brief(_validation(Verdict.SUCCESS, Verdict.NOT_CHECKED)),
         outdated_brief(_validation(Verdict.SUCCESS)),
     )
     assert {brief.rating for brief in briefs} == {Rating.UNKNOWN}

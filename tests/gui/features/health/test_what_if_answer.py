@@ -4,14 +4,18 @@ from __future__ import annotations
 
 import pytest
 from msgspec.structs import replace
+from PySide6.QtWidgets import QWidget
+from pytestqt.qtbot import QtBot
 
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.cards.before_after import ChangeCards
 from hvgui.gui.cards.picture import NodeCard, VmTile
 from hvgui.gui.features.health.what_if.answer import badness_of, case_brief
 from hvgui.gui.features.health.what_if.cases import CaseKind, cases_of_kind
@@ -81,7 +85,7 @@ def _crash(*reasons: Reason, fates: tuple[VmFate, ...] = (RESTARTED,)) -> WhatIf
 @pytest.mark.parametrize(
     ("outcome", "headline", "figures"),
     [
-        (_crash(), "If NODE1 fails, all VMs restart", "45 s longest downtime, 1 VM restarts"),
+        (_crash(), "If NODE1 fails, the affected VM restarts", "45 s longest downtime, 1 VM restarts"),
         (_crash(fates=()), "If NODE1 fails, no VM has to restart", ""),
         (
             _crash(Reason(ReasonCode.NO_HOST, (VmId(1),)), fates=(RESTARTED, VmFate(VmId(1), None))),
@@ -120,6 +124,22 @@ def test_every_reason_is_the_quiet_line_in_the_color_of_its_verdict(code: Reason
     assert "if node1 fails" in brief.sentence.lower()
     assert reason_clause(cluster, reason)[1:] in brief.outcome
     assert brief.figures[0].rating is (None if brief.rating is Rating.UNKNOWN else brief.rating)
+
+
+@pytest.mark.parametrize("state", VmState)
+def test_picture_counts_and_draws_the_vms_of_a_node_in_any_state(qtbot: QtBot, state: VmState) -> None:
+    cluster = Cluster(small_record((small_vm(0), replace(small_vm(1), state=state)), nodes=2))
+    window = QWidget()
+    qtbot.addWidget(window)
+    cards = ChangeCards("picture", window)
+    cards.show_side(change_of(cluster, _crash()), is_after=False)
+    card = cards.placed.cards[0].card
+    assert (card.count, len(card.tiles) + len(card.resting)) == ("2 VMs", 2)
+
+
+def test_figures_of_a_case_with_unread_facts_are_marked() -> None:
+    outcome = WhatIfOutcome(DRAIN, (MOVED,), 20.0, doubt="NODE2 couldn't be read")
+    assert case_brief(outcome, three_nodes()).figures_text == "20 s (assumed) in all, 1 (assumed) VM moves"
 
 
 def test_name_keeps_its_spelling_at_the_beginning_of_the_quiet_line() -> None:

@@ -137,7 +137,9 @@ def _words_of_verdict(
     if verdict.reasons:
         return headline, quiet_line
     clause = case_clause(outcome.case, cluster)
-    if not outcome.fates:
+    if outcome.fates:
+        headline = tr("If {case}, {consequence}", case=clause, consequence=_affected_vms_restart(outcome))
+    else:
         headline = tr("If {case}, no VM has to restart", case=clause)
         quiet_line = tr("The cluster keeps quorum.")
     is_single = outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1
@@ -212,8 +214,12 @@ def _good_end(outcome: WhatIfOutcome) -> str:
             return tr("its VMs move to other nodes unnoticed")
         return tr("no VM has to move")
     if outcome.fates:
-        return tr("all volumes stay online, and all VMs restart")
+        return tr("all volumes stay online, and {restart}", restart=_affected_vms_restart(outcome))
     return tr("all volumes stay online")
+
+
+def _affected_vms_restart(outcome: WhatIfOutcome) -> str:
+    return counted(len(outcome.fates), "the affected VM restarts", "the {count} affected VMs restart")
 
 
 def _are_overloaded(cluster: Cluster, nodes: Sequence[NodeId]) -> str:

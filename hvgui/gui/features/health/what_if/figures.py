@@ -9,8 +9,6 @@ from collections import Counter
 from collections.abc import Iterator
 from itertools import islice
 
-from msgspec.structs import replace
-
 from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import OF_DOWN_VMS, VerdictValue
@@ -33,8 +31,14 @@ def case_figures(outcome: WhatIfOutcome, rating: Rating) -> tuple[Figure, ...]:
         return ()
     figures = islice((*_harm(outcome, rating), *_course(outcome)), _FIGURES_OF_A_CASE)
     if rating is Rating.UNKNOWN:
-        return tuple(replace(figure, rating=None) for figure in figures)
+        is_assumed = _lacks_facts(outcome)
+        return tuple(Figure(marked(figure.value, is_assumed), figure.label) for figure in figures)
     return tuple(figures)
+
+
+def _lacks_facts(outcome: WhatIfOutcome) -> bool:
+    reasons = () if outcome.verdict is None else outcome.verdict.reasons
+    return bool(outcome.doubt) or any(reason.gap is not None for reason in reasons)
 
 
 def tally_figure(values: Counter[VerdictValue]) -> Figure:
