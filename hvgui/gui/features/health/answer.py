@@ -53,7 +53,7 @@ def _without_urgent_findings(report: HealthReport) -> Brief:
         return Brief(verdict.removesuffix("."), report.rating, outcome=coverage, figures=_figures(report))
     worst = max(troubled_cards, key=lambda card: card.rating.rank)
     headline = tr("{question}: {answer}", question=worst.question, answer=worst.answer)
-    # Never red: what makes a card red is a finding too, so here it's a risk that the user has accepted.
+    # Red is for critical findings that are open, and there are none.
     return Brief(headline, Rating.WARNING, outcome=f"{verdict} {coverage}".rstrip(), figures=_figures(report))
 
 

@@ -21,7 +21,7 @@ class _CheckLine(QWidget):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.icon = ToneIcon(self, pixels=_ICON_PIXELS)
-        # A WrappedLabel only finds its height after it was first painted, and would be cut off until then.
+        # The layout measures it, because a WrappedLabel needs a few turns of the event loop to find its height.
         self.phrase = Label("", self)
         self.phrase.setWordWrap(True)
         self.setLayout(hbox((self.icon, 0, TOP), (self.phrase, 1), margins=0, spacing=8))
