@@ -56,7 +56,7 @@ FOLLOWED_TEXTS = {
     "Shows alternatives side by side, such as live and quick migration. The lab isn't changed.": (
         "Shows alternatives side by side, such as live and quick migration. The cluster isn't changed."
     ),
-    "The lab can't simulate that {case}. {why}": "hvgui can't simulate that {case}. {why}",
+    "The lab can't simulate that {case}": "hvgui can't simulate that {case}",
     "With the values that the lab assumes, {harm}.": "With the values that hvgui assumes, {harm}.",
     "Based on the state at {moment} on the lab's clock.": "Based on the state at {moment}.",
     "{count} at lab time {time}": "{count} at {time}",
