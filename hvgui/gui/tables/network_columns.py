@@ -7,9 +7,12 @@ from functools import partial
 from typing import Any
 
 from hvgui.cluster.cluster import LinkKey
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import Link, Network, VirtualSwitch
-from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.tones import Ink, Tone
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
@@ -20,19 +23,18 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.hardware_cache import cached
 from hvgui.gui.model.labels.network import (
     KIND_TEXTS,
+    LinkCounts,
     connections_of,
+    count_links,
     lacking_nodes,
     role_of,
 )
-from hvgui.gui.model.labels.nodes import is_load_unknown
-from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.link_traffic import traffic_of
+from hvgui.gui.model.link_traffic import is_link_load_assumed, load_text, traffic_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, switch_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.look_columns import RowLooks
-from hvgui.gui.tables.node_columns import is_traffic_assumed
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, quiet, share_gauge
 from hvgui.gui.tables.vm_columns import VM_TABLE
 
@@ -64,7 +66,7 @@ def _find_link_loads(view: ClusterView) -> dict[LinkKey, float]:
     return {
         key: traffic.share_of(cluster.links[key])
         for key, traffic in traffic_of(view).items()
-        if traffic.sent_bytes_per_second >= 0 and cluster.links[key].up and not is_load_unknown(cluster, key[0])
+        if traffic.sent_bytes_per_second >= 0 and cluster.links[key].up
     }
 
 
@@ -81,18 +83,12 @@ def _load_column(title: str, links_of: Callable[[ClusterView, Any], list[Link]])
         return max(loads[link.key] for link in links)
 
     def is_assumed(view: ClusterView, record: object) -> bool:
-        return any(_is_load_assumed(view, link) for link in links_of(view, record))
+        return any(is_link_load_assumed(view.cluster, link) for link in links_of(view, record))
 
     explanation = "The busier direction, as a share of the link's speed."
     return LiveNumber(
-        "load", title, load, 6, percent, explanation=explanation, is_assumed=is_assumed, gauge=share_gauge
+        "load", title, load, 6, load_text, explanation=explanation, is_assumed=is_assumed, gauge=share_gauge
     )
-
-
-def _is_load_assumed(view: ClusterView, link: Link) -> bool:
-    if rests_on_stand_in(view.cluster, link, Input.LINK_SPEED):
-        return True
-    return is_traffic_assumed(view, view.cluster.nodes[link.node])
 
 
 def _links_of_network(view: ClusterView, network: Network) -> list[Link]:
@@ -104,17 +100,16 @@ def _links_of_switch(view: ClusterView, switch: VirtualSwitch) -> list[Link]:
     return [link for link in links if link.network == switch.network and switch.is_on(link.node)]
 
 
-def _links(view: ClusterView, network: Network) -> tuple[int, int]:
-    """Return how many links are down, and how many there are."""
-    links = _links_of_network(view, network)
-    return sum(not link.up for link in links), len(links)
+def _links(view: ClusterView, network: Network) -> LinkCounts:
+    return count_links(view.cluster, _links_of_network(view, network))
 
 
-def _links_text(links: tuple[int, int]) -> str:
-    cut, number = links
-    if cut:
-        return tr("{number}, {cut} down", number=number, cut=cut)
-    return str(number)
+def _links_tint(view: ClusterView, network: Network) -> Tone:
+    return Rating.WARNING if _links(view, network).down else Ink.MUTED
+
+
+def _are_link_states_assumed(view: ClusterView, _network: Network) -> bool:
+    return source_of(view.cluster, Topic.NETWORK_STATES) is Source.FAILED
 
 
 NETWORK_TABLE = TableKind(
@@ -133,7 +128,7 @@ NETWORK_TABLE = TableKind(
         Column("role", "Role", lambda _, network: role_of(network), 20),
         Column("address", "Address", lambda _, network: network.address, 14, tint=quiet),
         _load_column("Busiest link", _links_of_network),
-        Number("links", "Links", _links, 9, _links_text),
+        Number("links", "Links", _links, 16, LinkCounts.text, tint=_links_tint, is_assumed=_are_link_states_assumed),
         Column("gateway", "Gateway", lambda _, network: tr("Yes") if network.has_gateway else tr("No"), 9, shown=False),
         Number("metric", "Metric", lambda _, network: network.metric, 8, "{:,}".format, shown=False),
     ),
@@ -159,7 +154,7 @@ LINK_TABLE = TableKind(
             icon=_LINK_LOOKS.icon,
         ),
         Column("network", "Network", lambda view, link: view.cluster.networks[link.network].name, 16),
-        _LINK_LOOKS.state_column(14),
+        _LINK_LOOKS.state_column(18),
         _load_column("Load", lambda _, link: [link]),
         Number(
             "speed",
@@ -197,6 +192,13 @@ def _connected_vm_count(view: ClusterView, switch: VirtualSwitch) -> int:
     return cached(view.cluster, (_connected_vm_count, switch.name), count, view.vm_devices_version)
 
 
+def _is_vm_count_assumed(view: ClusterView, _switch: VirtualSwitch) -> bool:
+    def find() -> bool:
+        return any(source_of(view.cluster, topic).is_stand_in for topic in (Topic.VMS, Topic.VM_ADAPTERS))
+
+    return cached(view.cluster, _is_vm_count_assumed, find, view.vm_devices_version)
+
+
 SWITCH_TABLE = TableKind(
     id="switches",
     rows="Virtual switches",
@@ -219,7 +221,7 @@ SWITCH_TABLE = TableKind(
             tint=_SWITCH_LOOKS.tint,
         ),
         _load_column("Busiest link", _links_of_switch),
-        Number("vms", "Connected VMs", _connected_vm_count, 14, "{:,}".format),
+        Number("vms", "Connected VMs", _connected_vm_count, 14, "{:,}".format, is_assumed=_is_vm_count_assumed),
     ),
     empty="This cluster has no virtual switches.",
 )

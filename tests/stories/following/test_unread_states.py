@@ -16,7 +16,7 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.verdicts.assessment import assess
 from pool_labs import pool_record
 from stepped_source import SteppedSource
-from user_actions import run_command, select_object, visible_widget
+from user_actions import label_text, run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
 _CLUSTER = Ref(Kind.CLUSTER)
@@ -36,6 +36,7 @@ def _drawn(followed, ref, title):
 def test_links_disks_and_load_of_a_silent_node_are_unknown(qtbot, follow):
     followed = follow(pool_record(vms=8))
     assert "?" not in _drawn(followed, Ref(Kind.NETWORKS), "Map")
+    assert label_text(followed.panes.details, "map words").startswith("hvgui doesn't read the load of each link.")
     followed.simulated.silence("NODE3")
     followed.read(10)
 

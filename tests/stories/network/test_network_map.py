@@ -14,9 +14,13 @@ from failure_dialog import simulate_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.features.network.map_tab import NetworkMap, NetworkMapTab
+from hvgui.gui.model.link_traffic import load_text
+from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.tables.network_columns import NETWORK_TABLE
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode
 from small_cluster import MIGRATION, small_record, small_vm
 from user_actions import reveal, trigger
 
@@ -51,6 +55,25 @@ def test_a_link_is_cut_and_restored_on_the_map(qtbot: QtBot, furnished: Furnish)
     assert "1 of them down" in _description_without_choice(view)
     trigger(actions["failure.restore"])
     qtbot.waitUntil(lambda: "The link is down" not in view.text_of(view.current))
+
+
+@pytest.mark.thorough
+def test_links_of_a_node_without_power_are_down_on_the_map_and_in_the_list(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(small_record(nodes=3))
+    view = _map(app)
+    assert app.bridge is not None
+    assert app.window.panes is not None
+    app.bridge.submit(CrashNode(NodeId(1)))
+    qtbot.waitUntil(lambda: "The link is down because NODE2 is." in view.text_of(link_ref(1, MIGRATION)))
+    cluster_view = app.window.panes.cluster_view
+    cluster = cluster_view.cluster
+    assert f"{len(cluster.networks)} of them down" in view.summary()
+    assert not look_of(cluster, link_ref(1, MIGRATION)).has_usual_state
+    assert NETWORK_TABLE.column("links").written(cluster_view, cluster.networks[MIGRATION]) == "2 up, 1 down"
+
+
+def test_only_an_idle_link_shows_no_load() -> None:
+    assert [load_text(share) for share in (-1, 0, 0.002, 0.04)] == ["–", "0 %", "<1 %", "4 %"]
 
 
 def _description_without_choice(view: NetworkMap) -> str:

@@ -15,14 +15,14 @@ GUTTER = 222.0
 """The left margin, which holds the network names."""
 MARGIN = 16.0
 NODE_HEIGHT = 44.0
-RAIL_HEIGHT = 22.0
+RAIL_HEIGHT = 28.0
 MIN_NODE = 92.0
-MAX_NODE = 260.0
+MAX_NODE = 480.0
 MIN_MACHINE = 138.0
 _GAP = 18.0
 _BELOW_NODES = 66.0
 _MIN_BETWEEN_RAILS = 62.0
-_MAX_BETWEEN_RAILS = 120.0
+_MAX_BETWEEN_RAILS = 220.0
 _CLICK_DISTANCE = 7.0
 """A click within this distance of a line selects it."""
 
@@ -34,7 +34,7 @@ class MapLayout:
     nodes: dict[NodeId, QRectF]
     rails: dict[NetworkId, QRectF]
     lines: dict[LinkKey, QLineF]
-    """Each link runs from its node down to the rail of its network."""
+    """Each link runs from its node down to the middle of the rail of its network."""
     machines: dict[str, Machine]
     """Devices other than nodes that are connected to a network, by name."""
     width: float
@@ -133,7 +133,7 @@ def _lay_out(cluster: Cluster, width: float, between_rails: float) -> MapLayout:
 def _line(box: QRectF, rail: QRectF, number: int, count: int) -> QLineF:
     """Return a link's line. A node's lines are side by side, so that those to lower rails pass the upper ones."""
     x = box.left() + (number + 1) * box.width() / (count + 1)
-    return QLineF(x, box.bottom(), x, rail.top())
+    return QLineF(x, box.bottom(), x, rail.center().y())
 
 
 def rail_segments(network: Network, places: MapLayout, rail: QRectF) -> list[tuple[QRectF, str]]:

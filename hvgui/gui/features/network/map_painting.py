@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QFontMetrics, QPainter, QPixmap
+from PySide6.QtGui import QColor, QFontMetrics, QPainter, QPixmap
 
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.network import SLOW_LINK, Link
@@ -16,6 +16,7 @@ from hvgui.cluster.rules.knowledge.figures import (
 )
 from hvgui.cluster.rules.switches import ports
 from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_link_speed, format_rate
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.painted_chart import fitting, write
@@ -23,8 +24,8 @@ from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.features.network.map_layout import GUTTER, Machine, MapLayout, rail_segments
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import heartbeat_rows
-from hvgui.gui.model.labels.network import is_link_unread, partition_text, role_of
-from hvgui.gui.model.link_traffic import Traffic
+from hvgui.gui.model.labels.network import is_link_down, is_link_unread, partition_text, role_of
+from hvgui.gui.model.link_traffic import UNKNOWN_TRAFFIC, Traffic, is_link_load_assumed, load_text
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
 from hvgui.gui.model.terms import is_simulated
@@ -35,6 +36,9 @@ from hvgui.gui.style.translate import tr
 
 _RADIUS = 5.0
 _TEXT_LEFT = 28
+_LINE_WIDTH = 3.0
+_FULL_LINE_WIDTH = 9.0
+_PLUG_RADIUS = 7.0
 _MACHINES = {
     "storage": (Kind.SAN.icon, "Storage (iSCSI)"),
     "client": ("device-desktop", "Client"),
@@ -44,9 +48,6 @@ _MACHINES = {
 
 
 PIECE_GAP = 14.0
-
-
-UNKNOWN_TRAFFIC = Traffic(-1.0, -1.0)
 
 
 class MapPainter:
@@ -112,7 +113,7 @@ class MapPainter:
         else:
             self._paint_frame(rail, scheme.raised, scheme.border, is_chosen)
             look = look_of(self._cluster_view.cluster, Ref(Kind.NETWORK, network))
-            self._painter.drawPixmap(rail.topLeft() + QPointF(6, 3), pixmap(*look.drawing, 16))
+            self._painter.drawPixmap(QPointF(rail.left() + 6, rail.center().y() - 8), pixmap(*look.drawing, 16))
         name, state = network_text(self._cluster_view, network)
         gutter = QRectF(12, rail.center().y() - self._metrics.height(), GUTTER - 20, 0)
         self._write_two_lines(gutter, name, state, scheme.muted)
@@ -134,37 +135,42 @@ class MapPainter:
         look = look_of(self._cluster_view.cluster, link_ref(*key))
         tone = look.state_tone or _speed_tone(link)
         is_unknown = look.rating is Rating.UNKNOWN
-        if is_unknown:
+        is_down = is_link_down(self._cluster_view.cluster, link)
+        if is_unknown or is_down:
             share = 0.0
-        is_idle = share <= 0.005 and tone is Ink.ACCENT
+        is_idle = not share and tone is Ink.ACCENT
         color = self._scheme.muted if is_idle else self._scheme.of(tone)
-        pen = line_pen(color, 1.5 + 5.0 * share)
-        if not link.up:
+        pen = line_pen(color, _LINE_WIDTH + (_FULL_LINE_WIDTH - _LINE_WIDTH) * share)
+        pen.setCapStyle(Qt.PenCapStyle.FlatCap)
+        if is_down:
+            pen.setWidthF(_LINE_WIDTH / 2)
             pen.setStyle(Qt.PenStyle.DashLine)
         elif is_unknown or loses_heartbeats(self._cluster_view, key):
             pen.setStyle(Qt.PenStyle.DotLine)
         painter = self._painter
         if is_chosen:
-            painter.setPen(line_pen(self._scheme.selected, 13))
+            painter.setPen(line_pen(self._scheme.selected, 15))
             painter.drawLine(start, end)
         painter.setPen(pen)
         painter.drawLine(start, end)
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(color)
-        painter.drawEllipse(end, 4.0, 4.0)
+        painter.setPen(line_pen(color, 1.5))
+        painter.setBrush(panel_color() if is_down else QColor(color))
+        painter.drawEllipse(end, _PLUG_RADIUS, _PLUG_RADIUS)
         if self._ports:
             port = tr("port {port}", port=self._ports[key])
-            place = QRectF(end.x() + 6, end.y() - self._metrics.height() - 1, 60, self._metrics.height())
+            top = self._places.rails[key[1]].top() - self._metrics.height() - 1
+            place = QRectF(end.x() + 6, top, 60, self._metrics.height())
             write(painter, place, port, self._scheme.muted)
-        if not link.up:
+        if is_down:
             self._paint_cross(QPointF(start.x(), start.y() + 18), color)
         elif is_unknown:
             self._paint_label(start, "?", color)
-        elif share > 0.005:
+        elif share:
             # Labels of adjacent lines alternate between two rows, so that they don't overlap.
             row = list(self._places.rails).index(key[1]) % 2
             below = QPointF(start.x(), start.y() + row * (self._metrics.height() + 2))
-            self._paint_label(below, f"{100 * share:.0f} %" if share >= 0.01 else "<1 %", color)
+            load = marked(load_text(share), is_link_load_assumed(self._cluster_view.cluster, link))
+            self._paint_label(below, with_short_marks(load), color)
 
     def _paint_cross(self, place: QPointF, color: str) -> None:
         self._painter.setPen(line_pen(color, 2.5))
@@ -206,17 +212,20 @@ def link_text(cluster_view: ClusterView, key: LinkKey, traffic: Traffic) -> str:
     lines = [tr("{node} to {network}: {speed}", node=node, network=network, speed=speed)]
     if not link.up:
         lines.append(tr("The link is down. Right-click to restore it."))
+    elif is_link_down(cluster_view.cluster, link):
+        lines.append(tr("The link is down because {node} is.", node=node))
     elif is_link_unread(cluster_view.cluster, link):
         lines.append(tr("Its state is unknown, because {node} doesn't answer.", node=node))
     elif traffic.sent_bytes_per_second >= 0.0:
-        lines.append(
-            tr(
-                "Sends {sent}, receives {received} ({share} of its capacity)",
-                sent=format_rate(traffic.sent_bytes_per_second),
-                received=format_rate(max(0.0, traffic.received_bytes_per_second)),
-                share=f"{traffic.share_of(link):.0%}",
-            )
+        load = tr(
+            "Sends {sent}, receives {received}: {share} of its capacity",
+            sent=format_rate(traffic.sent_bytes_per_second),
+            received=format_rate(max(0.0, traffic.received_bytes_per_second)),
+            share=load_text(traffic.share_of(link)),
         )
+        lines.append(marked(load, is_link_load_assumed(cluster_view.cluster, link)))
+    else:
+        lines.append(tr("Its load isn't known."))
     if link.up and loses_heartbeats(cluster_view, key):
         lost = max(link.heartbeat_loss, cluster_view.cluster.networks[key[1]].heartbeat_loss)
         lines.append(tr("Loses {share} of heartbeats.", share=f"{lost:.0%}"))

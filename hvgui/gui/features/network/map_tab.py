@@ -13,17 +13,18 @@ from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.cards.panels import PageGround, Panel, panel_color
 from hvgui.gui.features.network.map_layout import MapLayout, lay_out
 from hvgui.gui.features.network.map_painting import (
-    UNKNOWN_TRAFFIC,
     MapPainter,
     link_text,
     network_text,
     node_text,
 )
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.network import is_link_unread
+from hvgui.gui.model.labels.network import count_links
+from hvgui.gui.model.labels.nodes import is_load_unknown
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.link_traffic import Traffic, traffic_of
+from hvgui.gui.model.link_traffic import UNKNOWN_TRAFFIC, Traffic, traffic_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
+from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, ScrollArea, hbox, vbox
 from hvgui.gui.widgets.forms.lists import listing
@@ -111,7 +112,17 @@ class NetworkMapTab(PageGround):
     def _update_status(self) -> None:
         hint = tr("Select a link, a node or a network. Right-click to change it.")
         text = self.map.text_of(self.map.current) if self.map.current is not None else ""
-        self.status.setText(" · ".join(text.splitlines()) or hint)
+        self.status.setText(" · ".join(text.splitlines()) or f"{self._missing_loads()} {hint}".strip())
+
+    def _missing_loads(self) -> str:
+        """Say which links have no figure although they may be busy."""
+        if not is_simulated():
+            return tr("hvgui doesn't read the load of each link.")
+        cluster = self._cluster_view.cluster
+        count = sum(node.has_power and is_load_unknown(cluster, node.id) for node in cluster.nodes.values())
+        if not count:
+            return ""
+        return counted(count, "The load of {count} node wasn't read.", "The load of {count} nodes wasn't read.")
 
 
 class NetworkMap(PaintedChart):
@@ -192,10 +203,10 @@ class NetworkMap(PaintedChart):
     def summary(self) -> str:
         """Describe how many links there are, and what is wrong with them."""
         cluster = self._cluster_view.cluster
-        cut = sum(not link.up for link in cluster.links.values())
-        text = tr("{count} links, {cut} of them down", count=len(cluster.links), cut=cut)
-        if unknown := sum(link.up and is_link_unread(cluster, link) for link in cluster.links.values()):
-            text += ", " + tr("{count} unknown", count=unknown)
+        counts = count_links(cluster, cluster.links.values())
+        text = tr("{count} links, {cut} of them down", count=len(cluster.links), cut=counts.down)
+        if counts.unknown:
+            text += ", " + tr("{count} unknown", count=counts.unknown)
         if self.places.machines:
             text += ". " + tr("Other computers: {machines}", machines=", ".join(self.places.machines))
         if partitioned := sum(bool(network.partition) for network in cluster.networks.values()):

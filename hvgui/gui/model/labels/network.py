@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from typing import NamedTuple
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Link, Network, NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vm_settings import NetworkAdapter
@@ -31,12 +34,45 @@ def role_of(network: Network) -> str:
     return tr(ROLE_TEXTS[network.role])
 
 
+class LinkCounts(NamedTuple):
+    """Numbers of links, in the order by which they are sorted."""
+
+    down: int
+    unknown: int
+    up: int
+
+    def text(self) -> str:
+        """Return `4 up`, or `3 up, 1 down`."""
+        parts = ((self.up, "{count} up"), (self.down, "{count} down"), (self.unknown, "{count} unknown"))
+        return ", ".join(tr(template, count=count) for count, template in parts if count) or "0"
+
+
 def is_link_unread(cluster: Cluster, link: Link) -> bool:
     """Links are only in full readings, so "up" says nothing once their node no longer answers."""
     if is_simulated():
         return False
     node = cluster.nodes[link.node]
     return not node.has_power or node.unanswered_since_ns is not None
+
+
+def is_link_down(cluster: Cluster, link: Link) -> bool:
+    """Return whether a link is known to carry nothing, because it has failed or its node has no power."""
+    if not link.up:
+        return True
+    return is_simulated() and not cluster.nodes[link.node].has_power
+
+
+def count_links(cluster: Cluster, links: Iterable[Link]) -> LinkCounts:
+    """Count links by their state."""
+    down = unknown = up = 0
+    for link in links:
+        if is_link_down(cluster, link):
+            down += 1
+        elif is_link_unread(cluster, link):
+            unknown += 1
+        else:
+            up += 1
+    return LinkCounts(down, unknown, up)
 
 
 def partition_sides(cluster: Cluster, network: Network) -> tuple[tuple[str, ...], ...]:

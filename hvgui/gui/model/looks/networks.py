@@ -9,7 +9,7 @@ from hvgui.cluster.records.sources import Source
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.gui.model.labels.following import is_unanswered
-from hvgui.gui.model.labels.network import is_link_unread, lacking_nodes, partition_sides
+from hvgui.gui.model.labels.network import is_link_down, is_link_unread, lacking_nodes, partition_sides
 from hvgui.gui.model.looks.look import Look
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import counted, tr
@@ -19,6 +19,9 @@ def link_look(cluster: Cluster, link: Link) -> Look:
     """Return whether a link is up or down, or its share of lost heartbeats."""
     if not link.up:
         return Look(tr("Down"), "plug-off", Rating.BAD)
+    if is_link_down(cluster, link):
+        # Nothing is wrong with the link itself, so only its node is rated.
+        return Look(tr("Down with its node"), "plug-off", None, short_state=tr("Node down"))
     if is_link_unread(cluster, link):
         return Look(tr("Unknown"), Kind.LINK.icon, Rating.UNKNOWN)
     if link.heartbeat_loss:
