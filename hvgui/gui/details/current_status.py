@@ -52,11 +52,11 @@ from hvgui.gui.model.labels.failover import following_text
 from hvgui.gui.model.labels.figures import is_task_assumed
 from hvgui.gui.model.labels.following import is_unanswered, trouble_text
 from hvgui.gui.model.labels.nodes import is_joining
-from hvgui.gui.model.labels.running_jobs import job_name, seconds_left, share_of_time, time_left_text
+from hvgui.gui.model.labels.running_jobs import job_name, time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS
 from hvgui.gui.model.labels.vms import conflict_text, has_passes, is_pending, node_name, pass_text
 from hvgui.gui.model.looks.any_object import look_of
-from hvgui.gui.model.migration import steps_of
+from hvgui.gui.model.migration import bar_share, steps_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.terms import clock_text, is_simulated
 from hvgui.gui.style.translate import counted, tr
@@ -319,11 +319,6 @@ def _why_unavailable(cluster: Cluster, vm: VirtualMachine) -> str:
 
 def task_status(cluster_view: ClusterView, task: Task) -> Status:
     """Describe a task that is queued or running."""
-    left_seconds = seconds_left(cluster_view, task)
-    done_share = None
-    if left_seconds is not None:
-        began_ns = cluster_view.bridge.task_log.first_of_job(task).asked_ns
-        done_share = share_of_time(cluster_view, began_ns, left_seconds)
     actions = [skip_action()]
     if has_job(cluster_view.bridge, task):
         actions.append(StatusAction(tr("Show graph"), "vm.show-job", (vm_ref(task.vm),)))
@@ -337,7 +332,7 @@ def task_status(cluster_view: ClusterView, task: Task) -> Status:
         steps=steps_of(cluster_view, task),
         actions=tuple(actions),
         next_ns=job_clock_of(cluster_view.bridge).end_ns([task.id]),
-        done_share=done_share,
+        done_share=bar_share(cluster_view, task),
     )
 
 

@@ -13,7 +13,7 @@ from hvgui.gui.jobs.finding import JOB_TASK_KINDS, jobs_in
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, job_name, seconds_left, share_of_time
-from hvgui.gui.model.migration import share_done
+from hvgui.gui.model.migration import bar_share
 from hvgui.gui.style.translate import counted
 
 if TYPE_CHECKING:
@@ -134,8 +134,8 @@ def _of_tasks(
     else:
         left = _longest_estimate(view, tasks)
     share = share_of_time(view, began_ns, left)
-    if left is None and count == 1:
-        share = share_done(view, first)
+    if count == 1:
+        share = bar_share(view, first) or 0.0
     return RunningJob(f"{job_name(view.bridge, first)} {subject}", opened_by, began_ns, share, left, end_ns)
 
 

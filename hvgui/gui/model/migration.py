@@ -15,7 +15,8 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.vms import pass_per_mille
+from hvgui.gui.model.labels.running_jobs import seconds_left, share_of_time
+from hvgui.gui.model.labels.vms import has_passes, pass_per_mille
 from hvgui.gui.style.translate import tr
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
@@ -247,8 +248,23 @@ def steps_in(task: Task, progress: MigrationProgress | None) -> tuple[ProgressSt
 
 
 def share_done(cluster_view: ClusterView, task: Task) -> float:
-    """Return the total progress of a task, 0..1."""
+    """Return how much of a task's steps is done, 0..1. Its bar shows `bar_share`."""
     return share_of(steps_of(cluster_view, task))
+
+
+def bar_share(cluster_view: ClusterView, task: Task) -> float | None:
+    """Return how full every bar of a task is: by its time, or by its steps while its end isn't known.
+
+    None: nothing tells how far it is.
+    """
+    left_seconds = seconds_left(cluster_view, task)
+    if left_seconds is not None:
+        began_ns = cluster_view.bridge.task_log.first_of_job(task).asked_ns
+        return share_of_time(cluster_view, began_ns, left_seconds)
+    if task.kind is TaskKind.LIVE_MIGRATION and not has_passes(task):  # A real node may lack the counters.
+        return None
+    steps = steps_of(cluster_view, task)
+    return share_of(steps) if steps else None
 
 
 def share_of(steps: tuple[ProgressStep, ...]) -> float:

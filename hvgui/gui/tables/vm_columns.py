@@ -23,17 +23,15 @@ from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolat
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.network import connections_of
 from hvgui.gui.model.labels.releases import version_text
-from hvgui.gui.model.labels.running_jobs import seconds_left, share_of_time
 from hvgui.gui.model.labels.states import MEMORY_STATES, PHASES, part_of, percent, size_or_dash
 from hvgui.gui.model.labels.vms import (
     conflict_in_short,
-    has_passes,
     is_last_known,
     node_name,
     vm_activity,
     vm_status,
 )
-from hvgui.gui.model.migration import share_done
+from hvgui.gui.model.migration import bar_share
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.tree import name_key
@@ -74,12 +72,8 @@ def _move_per_mille(view: ClusterView, vm: VirtualMachine) -> int | None:
     task = _task_of(view, vm)
     if task is None or not task.kind.is_migration or task.state is not TaskState.RUNNING:
         return None
-    left_seconds = seconds_left(view, task)
-    if left_seconds is not None:  # As in the job's chip, which is in view at the same time.
-        return round(1000 * share_of_time(view, task.asked_ns, left_seconds))
-    if not has_passes(task):  # A real node that lacks the counters doesn't tell how far it is.
-        return None
-    return round(1000 * share_done(view, task))
+    share = bar_share(view, task)
+    return None if share is None else round(1000 * share)
 
 
 def _status_text(view: ClusterView, vm: VirtualMachine) -> str:

@@ -29,7 +29,7 @@ from hvgui.gui.model.labels.pool_states import repair_share, repair_span, repair
 from hvgui.gui.model.labels.running_jobs import job_name, seconds_left, time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_STATES
 from hvgui.gui.model.labels.vms import has_passes, node_name, pass_per_mille
-from hvgui.gui.model.migration import share_done
+from hvgui.gui.model.migration import bar_share
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
@@ -51,7 +51,7 @@ _STATE_ICONS: dict[TaskState, Drawing] = {
 }
 _TINTS = {TaskState.FAILED: Rating.BAD, TaskState.CANCELLED: Rating.WARNING, TaskState.UNKNOWN: Rating.WARNING}
 _PROGRESS_TEXTS = {
-    Phase.COPYING: "Copying, pass {number}: {percent} %",
+    Phase.COPYING: "Copying, {percent} % of pass {number}",
     Phase.CREATING_DISKS: "Creating disks, file {number}: {percent} %",
     Phase.EXPANDING: "Expanding: {percent} %",
     Phase.FORMATTING: "Formatting, disk {number}: {percent} %",
@@ -310,12 +310,13 @@ def _per_mille(view: ClusterView, row: TaskRow) -> int | None:
 def _bar(view: ClusterView, row: TaskRow) -> int | None:
     """Return the progress in per mille. That of a live migration covers all its passes."""
     task = row.task
-    if isinstance(task, Task) and task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:
-        return round(1000 * share_done(view, task)) if has_passes(task) else None
-    repair = _repair(view, task)
-    if repair is None:
-        return _per_mille(view, row)
-    return round(1000 * repair_share(repair))
+    share = None
+    if (repair := _repair(view, task)) is not None:
+        share = repair_share(repair)
+    elif isinstance(task, Task) and task.state is TaskState.RUNNING:
+        has_bar = task.kind.is_migration or _per_mille(view, row) is not None
+        share = bar_share(view, task) if has_bar else None
+    return None if share is None else round(1000 * share)
 
 
 def _elapsed(view: ClusterView, row: TaskRow) -> str:

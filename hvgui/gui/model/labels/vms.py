@@ -113,7 +113,7 @@ def node_name(cluster: Cluster, node: NodeId) -> str:
 
 
 def vm_activity(cluster_view: ClusterView, vm: VirtualMachine) -> str:
-    """Return what a VM is doing: `To NODE2: pass 3, 45 %`.
+    """Return what a VM is doing: `To NODE2: 45 % of pass 3`.
 
     For a waiting VM, return the reason; otherwise an empty text.
     """
@@ -122,22 +122,22 @@ def vm_activity(cluster_view: ClusterView, vm: VirtualMachine) -> str:
         return vm.pending
     if not task.kind.is_migration:
         return tr(PHASES[task.phase])
-    return tr(
-        "To {node}: {step}", node=node_name(cluster_view.cluster, task.target), step=task_step(cluster_view, task)
-    )
+    step = task_step(cluster_view, task)
+    progress = cluster_view.progress.get(task.id)
+    if task.phase is Phase.COPYING and has_passes(task) and progress is not None:
+        step = tr("{percent} % of {step}", percent=pass_per_mille(progress) // 10, step=step)
+    return tr("To {node}: {step}", node=node_name(cluster_view.cluster, task.target), step=step)
 
 
 def task_step(cluster_view: ClusterView, task: Task) -> str:
-    """Return a task's phase. While memory is copied, add the pass and its progress."""
+    """Return a task's phase. For the copy of memory, that is the pass."""
     progress = cluster_view.progress.get(task.id)
     if task.phase is not Phase.COPYING:
         return tr(PHASES[task.phase])
     if not has_passes(task):
         return tr(PHASES[task.phase]).lower()
     number = max(1, task.pass_number, progress.pass_number if progress else 0)
-    if progress is None:
-        return tr("pass {number}", number=number)
-    return tr("pass {number}, {percent} %", number=number, percent=pass_per_mille(progress) // 10)
+    return tr("pass {number}", number=number)
 
 
 def has_passes(task: Task) -> bool:

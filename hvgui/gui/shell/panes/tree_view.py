@@ -44,7 +44,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.migration import cpu_shares, share_done
+from hvgui.gui.model.migration import bar_share, cpu_shares
 from hvgui.gui.model.objects import Kind, Ref, ref_of, tree_key
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
@@ -332,7 +332,7 @@ class TreeDelegate(QStyledItemDelegate):
         task = view.cluster.tasks.get(vm.task)
         if task is None or not (task.kind.is_migration or task.id in view.progress):
             return None
-        return share_done(view, task)
+        return bar_share(view, task)
 
 
 def drop_hint(cluster_view: ClusterView, vms: tuple[VmId, ...], node: NodeId | None) -> str:

@@ -20,16 +20,20 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.engine.state.operations import AT_ONCE, ENDINGS
+from hvgui.gui.details.current_status import task_status
 from hvgui.gui.features.history.event_log import EventPane
 from hvgui.gui.features.history.event_model import EventModel, _explained_with, is_about
 from hvgui.gui.features.history.task_list import TaskModel, TaskView, ref_of_operation
+from hvgui.gui.jobs.running import running_jobs
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.running_jobs import OPERATION_NAMES
 from hvgui.gui.model.labels.vms import vm_activity
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
+from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.style.translate import use_terms_of
+from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.lab.messages.frames import JobEnds
 from hvgui.requests.catalogue import REQUEST_TYPES
 from stand_in import StandInSession
@@ -71,6 +75,15 @@ def _row(model: TaskModel, row: int) -> list[str]:
     return [str(model.index(row, column).data()) for column in range(model.columnCount())]
 
 
+def _bars(model: TaskModel, view: ClusterView) -> set[int | None]:
+    """Return how full the bars of the only task are: in both lists, in its chip and in the status line."""
+    (task,) = view.cluster.tasks.values()
+    (job,) = running_jobs(view)
+    cells = (model.cell(model.index(0, 2)), VM_TABLE.column("state").cell(view, view.cluster.vms[task.vm]))
+    shares = (job.done_share, task_status(view, task).done_share or 0.0)
+    return {cell.per_mille if cell else None for cell in cells} | {round(1000 * share) for share in shares}
+
+
 def test_a_migration_shows_pass_percent_and_time_left(
     model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
 ) -> None:
@@ -80,22 +93,22 @@ def test_a_migration_shows_pass_percent_and_time_left(
     stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
     stand_in.say(migrations=(_progress(3),))
     _catch_up(office_bridge, office_facts)
-    assert _row(model, 0)[2] == "Copying, pass 2: 25 %", "A guess would contradict the forecast that is coming."
+    assert _row(model, 0)[2] == "Copying, 25 % of pass 2", "A guess would contradict the forecast that is coming."
+    # Until then, the bar goes by steps: setup, the first pass, and an eighth of the step for later passes.
+    assert _bars(model, office_facts) == {round(1000 * (1.0 + 3.0 + 2.5 / 8) / 9.5)}
     job_clock_of(office_bridge)._on_answer(JobEnds({task.id: nanoseconds(67)}, nanoseconds(67)))
     words = _row(model, 0)
     assert words[:5] == [
         vm.name,
         f"Live migration to {stand_in.cluster.nodes[NodeId(1)].name}",
-        "Copying, pass 2: 25 %, about 30 s left",
+        "Copying, 25 % of pass 2, about 30 s left",
         "Cancel",
         "00:37",
     ]
     assert words[7] == "30 s"
-    cell = model.cell(model.index(0, 2))
-    assert cell is not None
-    # The bar covers the whole migration: setup, the first pass, and an eighth of the step for later passes.
-    assert cell.per_mille == round(1000 * (1.0 + 3.0 + 2.5 / 8) / 9.5)
-    assert "pass 2, 25 %" in vm_activity(office_facts, office_facts.cluster.vms[VmId(3)])
+    assert _bars(model, office_facts) == {round(1000 * 37 / 67)}
+    assert state_text(office_facts, vm_ref(vm.id)) == "pass 2", "A percentage would contradict the bar below it."
+    assert "25 % of pass 2" in vm_activity(office_facts, office_facts.cluster.vms[VmId(3)])
 
 
 def test_ended_tasks_keep_their_results(
