@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.model.cluster_view import ClusterView
@@ -37,13 +38,24 @@ def counts_text(view: ClusterView, ref: Ref) -> str:
         return _listed(view.vm_counts.of(view.vms_in(ref)))
     if ref.kind not in MEMBER_COUNTS:
         return ""
-    counts = Counter(_state_of(view, member) for member in members_of(view, ref))
+    members = members_of(view, ref)
+    counts = Counter(_state_of(view, member) for member in members)
     if not counts:
         return ""
     total_text = counted(counts.total(), *MEMBER_COUNTS[ref.kind])
-    if len(counts) == 1:
-        return f"{total_text} {_in_sentence(*counts)}"
-    return f"{total_text}: {_listed(counts)}"
+    text = f"{total_text} {_in_sentence(*counts)}" if len(counts) == 1 else f"{total_text}: {_listed(counts)}"
+    if unread := sum(_is_up_but_unread(view, member) for member in members):
+        note = counted(unread, "{count} is up but wasn't read.", "{count} are up but weren't read.")
+        return f"{text}. {note}"
+    return text
+
+
+def _is_up_but_unread(view: ClusterView, member: Ref) -> bool:
+    """Such a node counts as up, as it does in the tree."""
+    if member.kind is not Kind.NODE:
+        return False
+    look = look_of(view.cluster, member)
+    return look.has_usual_state and look.rating is Rating.UNKNOWN
 
 
 def _of_all_vms(view: ClusterView) -> str:
@@ -61,7 +73,7 @@ def _state_of(view: ClusterView, member: Ref) -> str:
         return tr("Online") if look.has_usual_state else look.short_state or look.state
     if member.kind is Kind.NETWORK and look.trouble:  # A state such as "2 links down" can't follow a count.
         return tr("With a problem")
-    return look.brief
+    return look.state if _is_up_but_unread(view, member) else look.brief
 
 
 def _listed(counts: Counter[str]) -> str:

@@ -125,7 +125,7 @@ def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
         ValueTile(tr("Nodes up"), nodes_up, Rating.BAD if up + saving < len(cluster.nodes) else None),
         ValueTile(running_caption, tr("{running} of {all}", running=f"{running:,}", all=f"{len(cluster.vms):,}")),
         ValueTile(tr("VMs in critical state"), f"{critical:,}", Rating.BAD if critical else None),
-        ValueTile(tr("Memory assigned"), memory).marked(is_sample_assumed(cluster, None, *MEMORY_IN_USE)),
+        ValueTile(tr("Memory for VMs"), memory).marked(is_sample_assumed(cluster, None, *MEMORY_IN_USE)),
         ValueTile(tr("Migrations"), f"{migrating:,}"),
     )
 

@@ -159,7 +159,7 @@ class ListHeader(QHeaderView):
         self._columns = model.columns
         self.setSectionsClickable(True)
         self.has_gauges: dict[int, bool] = {}
-        """A title begins above the gauges of its column. If there are none, it stands above the figures."""
+        """A title begins above the gauges of its column. If most rows have none, it stands above the figures."""
 
     def title_width(self, number: int) -> int:
         """Return the width that a column needs for its title."""

@@ -10,7 +10,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.facts import source_of, unread_names
 from hvgui.cluster.rules.knowledge.figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
@@ -111,6 +111,11 @@ def _release(view: ClusterView, node: Node) -> str:
     return re.split(r" SP| \(", system_of(view.cluster, node).removeprefix("Windows Server "))[0]
 
 
+def _is_release_assumed(view: ClusterView, node: Node) -> bool:
+    """A node whose own system wasn't read has that of the other nodes, or the cluster's release."""
+    return bool(unread_names(view.cluster, (Topic.SYSTEM_NAMES,), node))
+
+
 def _traffic(metric: str, view: ClusterView, node: Node) -> float:
     if node.has_power and not is_load_unknown(view.cluster, node.id):
         return sampled(view, metric, node.id)
@@ -165,6 +170,7 @@ NODE_TABLE = TableKind(
             6,
             tint=quiet,
             explanation="The release of Windows Server that the node runs.",
+            is_assumed=_is_release_assumed,
         ),
         Number("vms", "VMs", _vm_count, 4, "{:,}".format),
         LiveNumber(

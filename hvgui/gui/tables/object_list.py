@@ -158,7 +158,8 @@ class ObjectList(TableView):
             # An assumed value has no gauge, so that its mark can take that room.
             figures = {cell.text for cell in cells if cell.gauge is not None}
             figure_width = max(max(map(measure, figures), default=0), (column.width - 1) * letter)
-            self._titles.has_gauges[number] = bool(figures)
+            gauge_count = sum(cell.gauge is not None for cell in cells)
+            self._titles.has_gauges[number] = 2 * gauge_count > sum(bool(cell.text) for cell in cells)
             self._delegate.figure_widths[number] = figure_width
             least = max(least, GAUGE_INDENT + figure_width + GAUGE_GAP + MIN_GAUGE_WIDTH)
             wanted = max(wanted, GAUGE_INDENT + figure_width + GAUGE_GAP + _GAUGE_LETTERS * letter)

@@ -58,6 +58,7 @@ from hvgui.gui.tables.table_model import (
 )
 from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
+from hvgui.requests.verdicts.storage_statements import fullness
 
 
 def _is_size_assumed(view: ClusterView, disk: VirtualDisk) -> bool:
@@ -192,12 +193,6 @@ LUN_TABLE = TableKind(
 )
 
 
-def _volume_size_bytes(view: ClusterView, volume: Volume) -> int | None:
-    if source_of(view.cluster, RecordFact.USED_SPACE, volume).is_stand_in:
-        return None
-    return volume.size_bytes
-
-
 def _volume_free_bytes(view: ClusterView, volume: Volume) -> int | None:
     if source_of(view.cluster, RecordFact.USED_SPACE, volume).is_stand_in:
         return None
@@ -210,6 +205,14 @@ def _volume_used_share(view: ClusterView, volume: Volume) -> float | None:
     return volume.used_bytes / max(1, volume.size_bytes)
 
 
+def _growth_tint(view: ClusterView, volume: Volume) -> Rating | None:
+    """Disks that could outgrow their volume are usual. That only becomes trouble when the volume is nearly full."""
+    free_bytes = _volume_free_bytes(view, volume)
+    if free_bytes is None or _is_capacity_assumed(view, volume) or not fullness(volume).is_trouble:
+        return None
+    return Rating.WARNING if disk_growth_bytes(view, volume) > free_bytes else None
+
+
 VOLUME_TABLE = TableKind(
     id="volumes",
     rows="Volumes",
@@ -218,7 +221,9 @@ VOLUME_TABLE = TableKind(
         _VOLUME_LOOKS.state_column(12),
         Column("coordinator", "Coordinator", lambda view, volume: coordinator_text(view.cluster, volume), 10),
         _used_column(_volume_used_share, _is_capacity_assumed),
-        Number("size", "Capacity", _volume_size_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed),
+        Number(
+            "size", "Capacity", lambda _, volume: volume.size_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed
+        ),
         LiveNumber("free", "Free", _volume_free_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed),
         LiveNumber(
             "growth",
@@ -226,6 +231,7 @@ VOLUME_TABLE = TableKind(
             disk_growth_bytes,
             8,
             size_or_dash,
+            tint=_growth_tint,
             explanation="What its dynamically expanding and differencing disks can still take.",
         ),
         _iops_column("volume_iops"),

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.volume_space import StoragePlace, VmSpace, vm_space
+from hvgui.cluster.rules.volume_space import StoragePlace, VmSpace, place_size, vm_space
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
@@ -26,6 +26,7 @@ from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, file_ref, vm_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.table_model import Column, Number, TableKind, quiet
 
@@ -59,6 +60,7 @@ class StoredFiles(NamedTuple):
     file_names: str
     vm: VirtualMachine | None = None
     disks: tuple[VirtualDisk, ...] = ()
+    place: StoragePlace | None = None
 
 
 class StoredFileTable(RecordTable):
@@ -70,15 +72,15 @@ class StoredFileTable(RecordTable):
         record = super().record(row)
         if record is None:
             return None
-        if isinstance(record, DetachedDisk):
-            space = VmSpace(VmId(-1), record.disk.file_bytes, 0, 0, 0)
-            return StoredFiles(record.disk.name, space, record.disk.path, disks=(record.disk,))
         cluster = self._cluster_view.cluster
         place = storage_place_at(cluster, self.storage)
+        if isinstance(record, DetachedDisk):
+            space = VmSpace(VmId(-1), record.disk.file_bytes, 0, 0, 0)
+            return StoredFiles(record.disk.name, space, record.disk.path, disks=(record.disk,), place=place)
         disks = tuple(disk for disk in record.disks if place.holds(cluster, disk))
         file_names = ", ".join(disk.name for disk in disks)
         name = self._cluster_view.vm_label(record)
-        return StoredFiles(name, vm_space(cluster, record, place), file_names, record, disks)
+        return StoredFiles(name, vm_space(cluster, record, place), file_names, record, disks, place)
 
 
 def table_for(kind: TableKind, cluster_view: ClusterView, parent: QObject | None = None) -> RecordTable:
@@ -125,6 +127,11 @@ def _is_total_assumed(view: ClusterView, row: StoredFiles) -> bool:
     return _are_files_assumed(view, row) or _is_memory_assumed(view, row)
 
 
+def _total_gauge(view: ClusterView, row: StoredFiles, total_bytes: int) -> Gauge | None:
+    size = None if row.place is None else place_size(view.cluster, row.place)
+    return None if size is None else Gauge(total_bytes, size.used_bytes)
+
+
 def _is_growth_assumed(view: ClusterView, row: StoredFiles) -> bool:
     return any(rests_on_stand_in(view.cluster, disk, Input.DISK_SIZES) for disk in row.disks)
 
@@ -142,7 +149,9 @@ STORED_FILE_TABLE = TableKind(
             lambda _, row: row.space.total_bytes or None,
             9,
             format_bytes,
+            explanation="The bar shows its share of the space that is in use here.",
             is_assumed=_is_total_assumed,
+            gauge=_total_gauge,
         ),
         Number(
             "disks",

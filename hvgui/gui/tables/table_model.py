@@ -320,7 +320,7 @@ class Column(msgspec.Struct, frozen=True):
     explanation: str = ""
     """Tooltip of the header."""
     is_assumed: Callable[[Any, Any], bool] | None = None
-    """Returns whether the value rests on a stand-in. Its text then has the mark, and no color or gauge rates it."""
+    """Returns whether the value rests on a stand-in. Its text is then quiet and has the mark, and no gauge."""
     gauge: Callable[[Any, Any, Any], Gauge | None] | None = None
     """Returns the bar or the small graph before a number, and also gets that value. Only an `ObjectList` paints it."""
 
@@ -343,12 +343,17 @@ class Column(msgspec.Struct, frozen=True):
         value = self.value(world, record)
         is_assumed = value is not None and self.is_assumed is not None and self.is_assumed(world, record)
         is_rated = value is not None and not is_assumed
+        tint: Tone | None = None
+        if is_assumed:
+            tint = Ink.MUTED
+        elif is_rated and self.tint is not None:
+            tint = self.tint(world, record)
         drawn = self.icon(world, record) if self.icon is not None else None
         return Cell(
             "" if value is None else marked(self.text(value), is_assumed),
             icon(*drawn) if drawn is not None else None,
             self.numeric,
-            self.tint(world, record) if is_rated and self.tint is not None else None,
+            tint,
             self.per_mille(world, record) if self.per_mille is not None else None,
             self.is_link,
             self.is_name,

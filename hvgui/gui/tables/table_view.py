@@ -106,6 +106,7 @@ class TableView(QTreeView):
         model.modelReset.connect(self._fit_new_rows)
         self.activated.connect(self._emit_opened)
         self.clicked.connect(self._emit_pressed)
+        self.header().sortIndicatorChanged.connect(self._scroll_after_sorting)
 
     def _new_header(self) -> QHeaderView:
         return self.header()
@@ -185,6 +186,15 @@ class TableView(QTreeView):
         if header.sortIndicatorSection() == number:
             order = Qt.SortOrder.DescendingOrder if header.sortIndicatorOrder() is _ASCENDING else _ASCENDING
         self.sortByColumn(number, order)
+
+    def _scroll_after_sorting(self) -> None:
+        """Show the top of the new order, or keep the selected row in view if there is only one."""
+        rows = self.chosen_rows()
+        if len(rows) == 1:
+            (key,) = self._model.keys_of(rows)
+            self.scrollTo(self._model.index_of(key))
+        else:
+            self.scrollToTop()
 
     def startDrag(self, _actions: Qt.DropAction) -> None:
         """Drag the rows with a text label, because Qt would query every cell of thousands of rows."""

@@ -173,6 +173,26 @@ def test_export_sorting_and_screen_readers_keep_the_numbers(new_list, office_fac
     assert _cell(office_facts, "memory", vm).gauge[:2] == pytest.approx((2.6 * GIB, 8 * GIB))
 
 
+def test_sorting_shows_the_top_unless_one_row_is_selected(new_list):
+    view = new_list()
+    view.scrollToBottom()
+    assert view.verticalScrollBar().value() > 0
+    view.sort_by(COLUMNS.index("name"))
+    assert view.verticalScrollBar().value() == 0
+    first = view.model().rows[0]
+    view.choose([first])
+    view.sort_by(COLUMNS.index("name"))
+    assert view.model().rows[-1] == first
+    assert view.viewport().rect().contains(view.visualRect(view.model().index_of(first)))
+
+
+def test_title_stands_above_the_figures_if_most_rows_have_no_bar(new_list, measure):
+    memory = COLUMNS.index("memory")
+    assert not new_list().header().has_gauges[memory]
+    measure([0])
+    assert new_list().header().has_gauges[memory]
+
+
 def test_moving_vm_shows_its_target_and_its_progress(new_list, office_facts, change):
     vm = _running(office_facts)
     target = next(node for node in office_facts.cluster.nodes.values() if node.id != vm.owner)

@@ -17,8 +17,10 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage_pool import DriveState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.tones import Drawing
+from hvgui.cluster.results.tones import Drawing, Ink
+from hvgui.cluster.values.marks import MARK
 from hvgui.gui.cards.lab_picture import PictureMaker
+from hvgui.gui.details.list_counts import counts_text
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.state_line import state_line
 from hvgui.gui.details.tiles import tiles
@@ -34,6 +36,7 @@ from hvgui.gui.space.drive_cards import cards_of
 from hvgui.gui.space.reach import volume_reach
 from hvgui.gui.style import icons
 from hvgui.gui.style.theme import colors
+from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.stored_files import table_for
 from pool_labs import pool_record
 from user_actions import select_object
@@ -129,12 +132,18 @@ def test_what_was_not_read_looks_unknown_everywhere(furnished, tmp_path):
     ballots = count_votes(view.cluster, view.quorum_status).ballots
     assert [ballot.drawing for ballot in ballots[1:3]] == [("server-2", "good"), ("server-2", "muted")]
     assert {rating for _, rating in looks.values()} == {Rating.GOOD, Rating.UNKNOWN}
+    assert counts_text(view, Ref(Kind.NODES)) == "3 nodes up. 1 is up but wasn't read."
+    releases = [NODE_TABLE.column("release").cell(view, node) for node in view.cluster.nodes.values()]
+    assert (releases[-1].text.endswith(MARK), releases[-1].tint) == (True, Ink.MUTED)
     assert _disagreements(view) == []
 
 
 def test_faults_look_the_same_everywhere(furnished):
     view = furnished(_sick()).window.panes.cluster_view
     assert ("Running, no network", Rating.BAD) in _looks_by_name(view.cluster).values()
+    for volume in view.cluster.volumes.values():
+        assert look_of(view.cluster, Ref(Kind.VOLUME, volume.id)).trouble
+        assert look_of(view.cluster, Ref(Kind.LUN, volume.lun)).trouble
     assert _disagreements(view) == []
 
 

@@ -77,7 +77,10 @@ class Total(enum.IntEnum):
 STYLES = {
     Total.CPU: TotalStyle("CPU", Quantity.SHARE, "CPU usage of all nodes that are up.", inputs=CPU_USAGE),
     Total.MEMORY: TotalStyle(
-        "Memory", Quantity.BYTES, "Memory in use on all nodes that are up, with host reserves.", inputs=MEMORY_IN_USE
+        "All memory",
+        Quantity.BYTES,
+        "Memory in use on all nodes that are up, with host reserves.",
+        inputs=MEMORY_IN_USE,
     ),
     Total.MIGRATION: TotalStyle("Live migration", Quantity.RATE, "Data sent by all live migrations.", 1e6),
     Total.STORAGE: TotalStyle(

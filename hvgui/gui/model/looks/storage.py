@@ -14,7 +14,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old, is_volume_state_unread
 from hvgui.cluster.rules.pool_health import health, present_outage
 from hvgui.cluster.rules.storage_access import lun_is_online, volume_state
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.model.hardware_cache import cached
 from hvgui.gui.model.labels.following import is_unanswered
@@ -49,8 +49,10 @@ def volume_look(cluster: Cluster, volume: Volume) -> Look:
 
 
 def lun_look(cluster: Cluster, lun: Lun) -> Look:
-    """Return whether a LUN is online."""
+    """Return whether a LUN is online. One in a pool has the same trouble as its volume."""
     look = _look(Kind.LUN.icon, _lun_state(cluster, lun)).unless_unanswered(is_unanswered(cluster))
+    if cluster.pool.is_san(lun.san):
+        look = _unless_pool_is_unread(cluster, look)
     return look.unless_assumed(_is_lun_state_assumed(cluster, lun))
 
 
@@ -108,7 +110,7 @@ def _volume_state(cluster: Cluster, volume: Volume) -> _State:
     if volume.moving_to is not None:
         return tr("Moving to {node}", node=node_name(cluster, volume.moving_to)), Rating.WARNING
     state = volume_state(cluster, volume)
-    in_pool = cached(cluster, health, partial(health, cluster)).get(volume.lun)
+    in_pool = _health_in_pool(cluster, volume.lun)
     if in_pool is not None and state is VolumeState.DIRECT:
         return health_text(in_pool)
     word, rating = _VOLUME_STATES[state]
@@ -122,7 +124,14 @@ def _lun_state(cluster: Cluster, lun: Lun) -> _State:
         return tr("Moving to {node}", node=node_name(cluster, lun.moving_to)), Rating.WARNING
     if not lun_is_online(cluster, lun.id):
         return tr("Offline"), Rating.BAD
+    in_pool = _health_in_pool(cluster, lun.id)
+    if in_pool is not None and in_pool is not Health.HEALTHY:
+        return health_text(in_pool)
     return tr("Online"), Rating.GOOD
+
+
+def _health_in_pool(cluster: Cluster, lun: LunId) -> Health | None:
+    return cached(cluster, health, partial(health, cluster)).get(lun)
 
 
 def _is_lun_state_assumed(cluster: Cluster, lun: Lun) -> bool:
