@@ -81,7 +81,7 @@ class CapacityOption(msgspec.Struct, frozen=True):
 
     kind: OptionKind
     title: str
-    """`768 GB in HV01, HV02 and HV03`."""
+    """`768 GB of memory in HV01, HV02 and HV03`."""
     wish: OptionWish | None
     """What was asked for. None: the cluster as it is."""
     runway: Runway
@@ -110,6 +110,8 @@ class CapacityOption(msgspec.Struct, frozen=True):
     """Whether its patch night is still to be simulated."""
     is_untried: bool = False
     """Whether its size and all its figures are still to be found too."""
+    night_scope: str = ""
+    """`2 of 3 nodes`, if its patch night leaves some out, such as one that is down."""
 
     @property
     def nearest(self) -> Runway:
@@ -143,12 +145,15 @@ class CapacityOption(msgspec.Struct, frozen=True):
         if self.refused:
             return (self.title, "Not possible", "", "", "", "")
         seconds = self.night_seconds
+        night = "Unknown" if seconds is None else marked(format_minutes(seconds), self.is_night_assumed)
+        if self.night_scope:
+            night += f" for {self.night_scope}"
         return (
             self.title,
             self.nearest.text,
             self._limit_text,
             self._room_text,
-            "Unknown" if seconds is None else marked(format_minutes(seconds), self.is_night_assumed),
+            night,
             "" if self.licenses is None else marked(f"{self.licenses.datacenter:,}", self.are_cores_assumed),
         )
 

@@ -231,6 +231,11 @@ class DetailsPane(QWidget):
             return
         line.setVisible(line.is_needed)
         layout.setContentsMargins(_LINE_EDGE, _LINE_GAP, _LINE_EDGE, _LINE_GAP if line.is_needed else 0)
+        # Otherwise the page is first drawn where it was, and jumps when Qt gets to the layout.
+        layout.activate()
+        if (stack := self._tab_parent.layout()) is not None:
+            stack.invalidate()
+            stack.activate()
 
     def show_incident(self, key: str) -> None:
         """Open What happened at an incident."""

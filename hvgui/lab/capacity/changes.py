@@ -80,7 +80,7 @@ def more_memory(cluster: Cluster, memory_bytes: int) -> CapacityChange:
     where = "each node" if len(nodes) == len(members) else list_names([node.name for node in nodes])
     requests = tuple(AddNodeMemory(node.id, memory_bytes) for node in nodes)
     note = "Check that the servers have the slots for it."
-    return CapacityChange(f"{format_bytes(memory_bytes)} in {where}", (requests,), (note,))
+    return CapacityChange(f"{format_bytes(memory_bytes)} of memory in {where}", (requests,), (note,))
 
 
 def _free_names(cluster: Cluster, like: str) -> Iterator[str]:

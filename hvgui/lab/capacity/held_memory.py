@@ -29,6 +29,9 @@ class HeldMemory:
         if now and own is not None:
             with suppress(ValueError):  # A damaged reading adds nothing.
                 read |= {vm.guid: vm.memory_bytes for vm in own.vms if vm.guid in now}
+        elif cluster.readings.history:
+            # A sample has no reading. Its history ends at the memory with which its VMs start.
+            read = {vm.guid: vm.memory.settings.startup_bytes for vm in _running_dynamic(cluster)}
         self._bytes = max(now, read, key=lambda sizes: sum(sizes.values()))
 
     def _given_back(self, cluster: Cluster) -> Iterator[tuple[VirtualMachine, int]]:

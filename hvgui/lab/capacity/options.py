@@ -224,11 +224,15 @@ class _Trials:
         if not row.is_night_pending:
             return row
         row = replace(row, is_night_pending=False)
-        night = steps_of_patch_night(self._changed.pop(row.wish), self._pause)
+        changed = self._changed.pop(row.wish)
+        night = steps_of_patch_night(changed, self._pause)
         if night is None:
             return replace(row, notes=(*row.notes, _NO_NIGHT))
         if night.stopped:
             return replace(row, notes=(*row.notes, f"A patch night stops. {night.stopped}"))
+        member_count = len(changes.members_of(changed.cluster))
+        if len(night.nodes) < member_count:
+            row = replace(row, night_scope=f"{len(night.nodes)} of {member_count} nodes")
         return replace(row, night_seconds=night.seconds, is_night_assumed=are_times_assumed(self._cluster))
 
     def _option(self, wish: OptionWish) -> CapacityOption:  # noqa: PLR0911  one for each kind

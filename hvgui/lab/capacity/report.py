@@ -558,6 +558,8 @@ def _filled_card(card: CapacityCard, ending: str, months: int) -> CapacityCard:
         detail = f"{used} {when}{ending}"
     elif resource.is_exceeded and resource.used <= resource.limit:
         detail = f"{used} used, and not all VMs fit{ending}"
+    elif resource.kind == "memory" and resource.used > resource.limit:
+        detail = f"{used} used, but only {resource.format(resource.limit)} fit{ending}"
     else:
         unit = "" if resource.is_in_bytes else " virtual processors"
         detail = f"{used} of {resource.format(resource.limit)}{unit}{ending}"

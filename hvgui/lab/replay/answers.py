@@ -28,7 +28,7 @@ from hvgui.lab.replay.trials import best_precautions
 _REPLAY_SHARE = 0.25
 """The share of the progress bar that passes before any precaution is tried."""
 _NO_PROMISE = "So hvgui can't say what would have helped."
-_IN_PROGRESS = ReplayAdvice(ReplayVerdict.IN_PROGRESS, "Changes are tried when the cluster has done what it can.")
+_IN_PROGRESS = ReplayAdvice(ReplayVerdict.IN_PROGRESS, "This appears once the cluster has finished its recovery.")
 _NO_INTERRUPTION = ReplayAdvice(ReplayVerdict.NO_INTERRUPTION, "Nothing was needed: no VM was interrupted.")
 _NOT_COMPARABLE = ReplayAdvice(
     ReplayVerdict.NOT_COMPARABLE,

@@ -456,7 +456,7 @@ class RoomCounter:
             volume.id: pool_volume.thin_factor for volume in volumes if (pool_volume := pool.thin_volume(volume.lun))
         }
         pool_bytes = float(pool_capacity.capacity(pool).free_bytes) if thin else 0.0
-        why = f"Storage is the limit: another {size} would fill any volume to {100 * FULL:.0f} %."
+        why = f"Storage is the limit: no volume can take another {size} and stay below {100 * FULL:.0f} % full."
         if filling:
             names = list_names([self.cluster.volumes[volume].name for volume in filling])
             why = f"Storage is the limit: {names} will soon be full even without new VMs."

@@ -15,7 +15,7 @@ from capacity_promises import TODAY
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import CapacityQuestion
-from hvgui.cluster.values.ids import VolumeId
+from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.state.world import Silent, World
@@ -23,6 +23,7 @@ from hvgui.lab.capacity.options import apply_stages, capacity_options, finished_
 from hvgui.lab.capacity.report import CapacityError, capacity_report
 from hvgui.lab.capacity.right_sizing import needed_processors, percentile_95, right_sizing, shrink_requests
 from hvgui.requests.capacity_options import DrivesOption, MemoryOption, NewVmsOption, NodesOption, ReplacementOption
+from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from measured_inventories import imported, inventory, on_saturday_night, vm, week
 
@@ -114,6 +115,26 @@ def test_memory_that_vms_give_back_in_the_lab_is_no_capacity(tmp_path: Path) -> 
     assert after.runway.until == nodes.runway.until
 
 
+@pytest.mark.thorough
+def test_use_in_a_sample_continues_its_history_while_dynamic_memory_shrinks() -> None:
+    world = Lab.sample("medium-business-4").world
+    before = capacity_report(world.cluster, world.now_ns).resources[0]
+    run.advance_to(world, world.now_ns + 400 * 10**9, Silent())
+    assert sum(machine.assigned_bytes for machine in world.cluster.vms.values()) < 0.95 * before.used
+    after = capacity_report(world.cluster, world.now_ns).resources[0]
+    assert after.used == pytest.approx(after.history[-1][1], rel=0.02)
+    assert after.runway.text == before.runway.text
+
+
+@pytest.mark.thorough
+def test_patch_night_says_that_it_leaves_out_a_node_that_is_down() -> None:
+    world = Lab.new(nodes=3, vms=3).world
+    run.apply(world, CrashNode(NodeId(1)), Silent())
+    run.advance_to(world, world.now_ns + 600 * 10**9, Silent())
+    as_it_is = option_rows(world, QUESTION, (), lambda _: None)[0]
+    assert finished_row(world, QUESTION, as_it_is, lambda: None).cells[4].endswith(" for 2 of 3 nodes")
+
+
 def test_row_names_a_volume_that_is_full_before_its_date(world: World) -> None:
     (volume,) = world.cluster.volumes.values()
     world.cluster.put(replace(volume, used_bytes=volume.size_bytes * 6 // 10))
@@ -127,7 +148,7 @@ def test_proposals_are_the_smallest_that_last(world: World) -> None:
     wishes = [MemoryOption(768 * GIB), NodesOption(1), DrivesOption()]
     options = capacity_options(world, replace(QUESTION, months=26), wishes)
     _, _, memory, nodes, _, less_memory, one_node, drives = options
-    assert (memory.title, nodes.title) == ("1.5 TB in each node", "2 more nodes like N2")
+    assert (memory.title, nodes.title) == ("1.5 TB of memory in each node", "2 more nodes like N2")
     assert [row.runway.lasts(26) for row in (memory, nodes, less_memory, one_node)] == [True, True, False, False]
     assert (nodes.licenses.datacenter, "no pool" in drives.refused) == (128, True)
 

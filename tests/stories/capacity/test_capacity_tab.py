@@ -53,6 +53,9 @@ def test_room_growth_options_and_a_replacement_that_is_undone(
     until(lambda: page.brief.figures)
     assert page.brief.figures_text.endswith("8 more VMs like VM02")
     assert page.chart_panel.buttons["memory"].text().endswith(" % of limit"), "there is no date without history"
+    assert {bar.resource.kind for bar in page.chart_panel.bars.bars} >= {"memory", "cpu", "storage", "volume"}
+    assert page.chart_panel.bars.isVisible() and not chart.isVisible()
+    until(lambda: options.table.isColumnHidden(1) and options.table.isColumnHidden(2))
     assert not page.chart_panel.add_readings.isVisible(), "only a real cluster has readings"
     assert page.size() == details.capacity.size()
 
@@ -68,6 +71,7 @@ def test_room_growth_options_and_a_replacement_that_is_undone(
     until(lambda: "10 % growth a year" in page.brief.summary)
     until(options.table.topLevelItemCount)
     assert options.table.topLevelItem(0).text(3).endswith("8 (memory)")
+    assert chart.isVisible() and not options.table.isColumnHidden(1)
 
     press(qtbot, page, "change question")
     form = visible_page(app, "capacity question")
@@ -219,6 +223,8 @@ def test_page_fits_a_laptop_and_tab_reaches_all_of_it(
         qtbot.waitUntil(lambda: not any(bar.maximum() for bar in bars))
         assert picture.isVisible() and picture.height() >= 200
     qtbot.waitUntil(lambda: len(page.banner.figure_row.shown) == 2)
+    qtbot.waitUntil(lambda: table.geometry().bottom() < page.options.add.y())
+    qtbot.waitUntil(lambda: table.viewport().height() % table.sizeHintForRow(0) == 0)
 
     wanted = [panel.chosen_button, panel.chart, table, *table.links[1:], page.options.cancel, page.options.add]
     page.banner.remedy_button.setFocus()

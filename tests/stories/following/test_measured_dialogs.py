@@ -201,7 +201,7 @@ def test_each_dialog_copies_its_command_and_rehearses_it_without_touching_the_cl
         dialog.close()
     run_command(followed.app, "cluster.capacity")
     page = followed.panes.details.capacity.page
-    qtbot.waitUntil(lambda: any(one.text.endswith("question to enter a growth.") for one in page.brief.remarks))
+    qtbot.waitUntil(lambda: any(one.text.endswith("under Change the question.") for one in page.brief.remarks))
     assert followed.simulated.world.cluster.record() == before
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, timedelta
-from itertools import groupby, pairwise
+from itertools import groupby
 
 from PySide6.QtCore import QPointF, QRectF, Qt
 from PySide6.QtGui import QColor, QFocusEvent, QPainter, QPen, QRegion
@@ -23,9 +23,10 @@ from hvgui.gui.graphs.plot import LINE_WIDTH, LineStyle
 from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import spring, vbox
 
 MIN_HEIGHT = 200
+"""With the axes. Where there is room, the plot alone gets as much."""
+_ABOVE_PLOT = 2
 SAME_LOOK = 0.002
 """Amounts that differ by a smaller share can't be told apart in the chart."""
 _MONTH_STEPS = (1, 2, 3, 6, 12, 24, 60, 120)
@@ -40,12 +41,12 @@ _PIXELS_PER_DAY = 2
 class CapacityChart(PaintedChart):
     """The chart of one resource over months. Its items are days, which the pointer and the arrow keys read."""
 
-    def __init__(self, parent: QWidget) -> None:
+    def __init__(self, legend: Legend, parent: QWidget) -> None:
+        """The `legend` stands in the row of the controls."""
         super().__init__("capacity chart", tr("Use over time"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setMinimumHeight(MIN_HEIGHT)
-        self.legend = Legend("", (), self)
-        self.setLayout(vbox(self.legend, spring(), margins=0))
+        self.legend = legend
         self.resource: CapacityResource | None = None
         self.option: CapacityResource | None = None
         """The same resource after the selected option."""
@@ -81,7 +82,6 @@ class CapacityChart(PaintedChart):
 
     def _show_legend(self) -> None:
         resource = self.resource
-        self.legend.setVisible(resource is not None)
         if resource is None:
             return
         lines = []
@@ -90,17 +90,12 @@ class CapacityChart(PaintedChart):
         if resource.growth_percent is not None:
             name = tr("{percent} % a year", percent=f"{resource.growth_percent:g}")
             lines.append(LineStyle(marked(name), ColorRole.MAIN, dashed=True))
-        elif resource.has_growth:
-            lines.append(LineStyle(tr("Trend"), ColorRole.MAIN, dashed=True))
         else:
-            lines.append(LineStyle(tr("Today's use"), ColorRole.LIMIT, dashed=True))
+            lines.append(LineStyle(tr("Trend"), ColorRole.MAIN, dashed=True))
         if self.option is not None:
-            lines.append(LineStyle(tr("With the option"), ColorRole.THIRD, dashed=self._has_option_line))
-        caption = self._caption
-        if self.hasFocus() and self.current is not None:
-            caption = self.text_of(self.current)
-        self.legend.restyle(marked(resource.title, resource.is_assumed), tuple(lines))
-        self.legend.show_figures([""] * len(lines), caption)
+            lines.append(LineStyle(tr("Option"), ColorRole.THIRD, dashed=self._has_option_line))
+        self.legend.restyle("", tuple(lines))
+        self.legend.show_figures([""] * len(lines), "")
 
     def _scale(self, resource: CapacityResource, resources: Sequence[CapacityResource]) -> None:
         known = [*(value for _, value in resource.history), *(curve.used for curve in resources)]
@@ -121,14 +116,9 @@ class CapacityChart(PaintedChart):
 
     # Reading it
 
-    def show_chosen(self, item: date | None) -> None:
-        """Select a day, and say its use beside the title."""
-        super().show_chosen(item)
-        self._show_legend()
-
     def focusOutEvent(self, event: QFocusEvent) -> None:
         super().focusOutEvent(event)
-        self._show_legend()
+        self.update()
 
     def items(self) -> Sequence[date]:
         """Return the days that have a value."""
@@ -151,8 +141,6 @@ class CapacityChart(PaintedChart):
         if item <= resource.today:
             used = dict(resource.history)[item] if item < resource.today else resource.used
             return marked(f"{when}: {resource.format(used)}", resource.is_assumed)
-        if not resource.has_growth:
-            return tr("{when}: unknown", when=when)
         value, low, high = map(resource.format, resource.expected(item)[1:])
         template = "{when}: about {value}" if low == high else "{when}: about {value} ({low} to {high})"
         return tr(template, when=when, value=value, low=low, high=high)
@@ -167,10 +155,15 @@ class CapacityChart(PaintedChart):
     # Painting
 
     @property
+    def axes_height(self) -> int:
+        """What the chart needs above and below its plot."""
+        return _ABOVE_PLOT + self.fontMetrics().height() + 3
+
+    @property
     def _plot(self) -> QRectF:
         metrics = self.fontMetrics()
         left = 10 + max((metrics.horizontalAdvance(label) for _, label in self._ticks), default=0)
-        return QRectF(self.rect()).adjusted(left, self.legend.height() + 8, -6, -metrics.height() - 4)
+        return QRectF(self.rect()).adjusted(left, _ABOVE_PLOT, -6, _ABOVE_PLOT - self.axes_height)
 
     def _x(self, day: date) -> float:
         first = self._days[0]
@@ -203,14 +196,13 @@ class CapacityChart(PaintedChart):
             return
         self._paint_axes(painter, resource.today)
         painter.setClipRect(plot.adjusted(-5, 0, 5, 1))
-        if not resource.has_growth:
-            self._paint_level(painter, resource)
         self._paint_use(painter, resource)
         if self.option is not None and self._has_option_line:
             self._paint_line(painter, self.option, ColorRole.THIRD)
         painter.setClipping(False)
-        self._paint_limits(painter, resource)
-        self._paint_hints(painter, resource)
+        taken = self._paint_limits(painter, resource)
+        self._paint_crossings(painter, resource, taken)
+        self._paint_caption(painter, resource, taken)
 
     def _paint_axes(self, painter: QPainter, today: date) -> None:
         scheme = colors()
@@ -220,7 +212,7 @@ class CapacityChart(PaintedChart):
             y = self._y(value)
             line = metrics.height()
             painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1), grid_color())
-            write(painter, QRectF(0, y - line / 2, plot.left() - 6, line), label, scheme.muted, is_right=True)
+            write(painter, QRectF(0, max(0.0, y - line / 2), plot.left() - 6, line), label, scheme.muted, is_right=True)
         painter.fillRect(QRectF(round(self._x(today)), plot.top(), 1, plot.height()), scheme.text)
         taken: list[QRectF] = []
         labels = [(today, tr("now"))]
@@ -264,7 +256,8 @@ class CapacityChart(PaintedChart):
         painter.drawPolyline(self._points((point.day, point.value) for point in resource.line(self._days[-1])))
         _dot(painter, self._points([(resource.today, resource.used)])[0], role, 3.0)
 
-    def _paint_limits(self, painter: QPainter, resource: CapacityResource) -> None:
+    def _paint_limits(self, painter: QPainter, resource: CapacityResource) -> list[QRectF]:
+        """Return the rectangles of their labels."""
         plot = self._plot
         line = self.fontMetrics().height()
         option = self.option
@@ -276,7 +269,7 @@ class CapacityChart(PaintedChart):
         for limited, role, title in limits:
             y = self._y(limited.limit)
             painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1.5), line_color(role))
-            is_below = any(place.bottom() > y - line for place in taken)
+            is_below = y < line or any(place.bottom() > y - line for place in taken)
             label = f"{title}: {resource.format(limited.limit)}"
             width = self.fontMetrics().horizontalAdvance(label) + 6
             crossing = limited.runway.until
@@ -285,7 +278,7 @@ class CapacityChart(PaintedChart):
             left = plot.right() - width if is_right else plot.left() + 6
             top = y + 3 if is_below or is_right else y - line - 1
             taken.append(self._label(painter, left, top, label, line_color(role)))
-        self._paint_crossings(painter, resource, taken)
+        return taken
 
     def _paint_crossings(self, painter: QPainter, resource: CapacityResource, taken: list[QRectF]) -> None:
         """Mark the days on which the limits are reached. Their labels avoid the `taken` rectangles."""
@@ -303,33 +296,30 @@ class CapacityChart(PaintedChart):
             width = self.fontMetrics().horizontalAdvance(label)
             above = QRectF(point.x() - width - 6, point.y() - line - 2, width, line)
             for place in (above, above.translated(width + 12, line + 5)):
-                if place.left() >= plot.left() and not any(_padded(other).intersects(place) for other in taken):
+                is_inside = place.left() >= plot.left() and place.top() >= 0
+                if is_inside and not any(_padded(other).intersects(place) for other in taken):
                     taken.append(self._label(painter, place.left(), place.top(), label, line_color(role)))
                     break
 
-    def _paint_hints(self, painter: QPainter, resource: CapacityResource) -> None:
+    def _paint_caption(self, painter: QPainter, resource: CapacityResource, taken: Sequence[QRectF]) -> None:
+        """Say what is drawn, or the use on the selected day, in the corner that a rising trend leaves empty."""
         plot = self._plot
+        metrics = self.fontMetrics()
+        # The caption of a volume names it.
+        title = tr("Used space") if resource.kind == "volume" and self._caption else resource.title
+        text = ": ".join(filter(None, (marked(title, resource.is_assumed), self._caption)))
+        color = colors().muted
         if self.hasFocus() and self.current is not None:
             painter.fillRect(self.place_of(self.current), colors().accent)
-        if resource.has_growth:
-            return
-        # The hint goes into the widest gap between the lines.
-        drawn = [resource] if self.option is None else [resource, self.option]
-        levels = [amount for curve in drawn for amount in (curve.used, curve.limit)]
-        heights = sorted((plot.top(), plot.bottom(), *(max(plot.top(), self._y(level)) for level in levels)))
-        top, bottom = max(pairwise(heights), key=lambda gap: gap[1] - gap[0])
-        ahead = QRectF(QPointF(self._x(resource.today) + 12, top), QPointF(plot.right(), bottom))
-        painter.setPen(colors().muted)
-        hint = tr("There is too little history for a trend. Change the question to enter a growth.")
-        painter.drawText(ahead, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, hint)
-
-    def _paint_level(self, painter: QPainter, resource: CapacityResource) -> None:
-        """Without a trend, show how today's use compares with the limit. It's gray, because it's no forecast."""
-        today = self._points([(resource.today, resource.used)])[0]
-        level = QRectF(today, self._plot.bottomRight())
-        painter.fillRect(level, fill_color(ColorRole.LIMIT))
-        painter.setPen(_pen(ColorRole.LIMIT, is_dashed=True))
-        painter.drawLine(level.topLeft(), level.topRight())
+            text = self.text_of(self.current)
+            color = colors().text
+        text = metrics.elidedText(text, Qt.TextElideMode.ElideRight, round(plot.width()) - 8)
+        width = metrics.horizontalAdvance(text) + 4
+        place = QRectF(plot.right() - width, plot.bottom() - metrics.height() - 2, width, metrics.height())
+        for other in taken:
+            if other.intersects(place):
+                place.moveRight(other.left() - 16)
+        self._label(painter, place.left(), place.top(), text, color)
 
 
 def has_same_use(before: CapacityResource, after: CapacityResource) -> bool:

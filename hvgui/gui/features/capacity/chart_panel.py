@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from PySide6.QtCore import Signal
-from PySide6.QtGui import QIcon
+from PySide6.QtGui import QIcon, QResizeEvent
 from PySide6.QtWidgets import QButtonGroup, QComboBox, QPushButton, QWidget
 
 from hvgui.cluster.results.brief import Brief
@@ -15,14 +15,37 @@ from hvgui.cluster.values.marks import marked
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.capacity.chart import MIN_HEIGHT, SAME_LOOK, CapacityChart, has_same_use
 from hvgui.gui.features.capacity.details_view import DetailsView
+from hvgui.gui.features.capacity.use_bars import UseBar, UseBars
+from hvgui.gui.graphs.legend import Legend
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, link_button, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import hbox, link_button, push_button, vbox, with_name
 from hvgui.requests.capacity_options import CapacityOption
 
 _TITLES = {"memory": "Memory", "cpu": "CPU", "storage": "Storage", "details": "Details"}
 _KINDS = {"memory": ("memory",), "cpu": ("cpu", "virtual processors"), "storage": ("pool", "storage", "volume")}
+
+
+class _LegendPlace(QWidget):
+    """Takes what the controls leave of their row. A legend that would need a second line is left out."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.legend = Legend("", (), self)
+        self.legend.show_title(False)
+        self._is_wanted = False
+
+    def show_legend(self, *, is_wanted: bool) -> None:
+        self._is_wanted = is_wanted
+        legend = self.legend
+        legend.resize(self.width(), legend.height())
+        legend.show_title(False)  # A hidden widget gets no resize event, and this measures it again.
+        legend.move(0, (self.height() - legend.height()) // 2)
+        legend.setVisible(is_wanted and legend.height() <= self.height())
+
+    def resizeEvent(self, _event: QResizeEvent) -> None:
+        self.show_legend(is_wanted=self._is_wanted)
 
 
 class ChartPanel(Panel):
@@ -45,19 +68,23 @@ class ChartPanel(Panel):
         self.resources = with_name(QComboBox(self), "resource", tr("Show in the chart"))
         self.resources.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToMinimumContentsLengthWithIcon)
         self.resources.setMinimumContentsLength(8)
-        self.resources.setMaximumWidth(self.fontMetrics().horizontalAdvance("n" * 36))
+        self.resources.setMaximumWidth(self.fontMetrics().horizontalAdvance("n" * 32))
         self.resources.activated.connect(self._choose_resource)
         self.resources.hide()
         self.add_readings = link_button(tr("Add earlier readings..."), "add readings", self.readings_wanted.emit)
         keep_space(self.add_readings)
-        self.chart = CapacityChart(self)
+        self._legend_place = _LegendPlace(self)
+        self.chart = CapacityChart(self._legend_place.legend, self)
+        self.bars = UseBars(self)
+        self.bars.hide()
         self.details = DetailsView(self)
         self.details.setMinimumHeight(MIN_HEIGHT)
         self.details.hide()
-        row = hbox(*self.buttons.values(), spring(), self.add_readings, (self.resources, 20), spacing=6)
+        row = hbox(*self.buttons.values(), (self.resources, 20), (self._legend_place, 1), self.add_readings, spacing=6)
         # The list comes and goes, and must not move the chart.
         row.addStrut(self.resources.sizeHint().height())
-        self.setLayout(vbox(row, (self.chart, 1), (self.details, 1), margins=(12, 7, 12, 4), spacing=5))
+        self._pictures = (self.chart, self.bars, self.details)
+        self.setLayout(vbox(row, *((picture, 1) for picture in self._pictures), margins=(12, 6, 12, 2), spacing=3))
         self.add_readings.hide()
 
     def _add_button(self, key: str) -> QPushButton:
@@ -82,15 +109,17 @@ class ChartPanel(Panel):
             self._key = min(report.cards, key=_urgency).key
             self.chosen_button.setChecked(True)
         shown = next((card for card in report.cards if card.key == self._key), None)
+        picture: QWidget = self.details
         if shown is None:
-            self.chart.hide()
             self.resources.hide()
             self.details.show_brief(answer)
-            self.details.show()
         else:
-            self.details.hide()
-            self._show_card(report, shown, option)
-            self.chart.show()
+            picture = self._show_card(report, shown, option)
+        for other in self._pictures:
+            if other is not picture:
+                other.hide()
+        picture.show()
+        self._legend_place.show_legend(is_wanted=picture is self.chart and self.chart.resource is not None)
 
     def _label_details(self, answer: Brief) -> None:
         troubles = [remark.rating for remark in answer.remarks if remark.rating.is_trouble]
@@ -98,7 +127,8 @@ class ChartPanel(Panel):
         tip = tr("Shows all findings, why no more VMs fit, the assumptions, and oversized and idle VMs.")
         _label(self.buttons["details"], text, worst_rating(Rating.GOOD, *troubles), tip)
 
-    def _show_card(self, report: CapacityReport, card: CapacityCard, option: CapacityOption | None) -> None:
+    def _show_card(self, report: CapacityReport, card: CapacityCard, option: CapacityOption | None) -> QWidget:
+        """Return the picture that shows it."""
         self._offered = [resource for resource in report.resources if resource.kind in _KINDS[card.key]]
         self._offered.sort(key=lambda resource: (resource.kind == "volume", resource.runway.days, -resource.share))
         selected = next(
@@ -114,10 +144,14 @@ class ChartPanel(Panel):
         if selected is None:
             self.chart.show_resource(None, None, months, f"{card.detail}.")
         elif not selected.is_use_known:
-            self.chart.show_resource(None, None, months, tr("There is no chart, because not all of the use was read."))
+            self.chart.show_resource(None, None, months, tr("There is no chart, because some values couldn't be read."))
+        elif not selected.has_growth:
+            self.bars.show_bars(_bars(report, selected, option), report.question.spare_for)
+            return self.bars
         else:
             caption = card.detail if selected == card.resource else ""
             self.chart.show_resource(selected, _after_option(selected, option), months, caption)
+        return self.chart
 
     def _choose_key(self, number: int) -> None:
         self._key = list(_TITLES)[number]
@@ -146,7 +180,21 @@ def _short_answer(card: CapacityCard) -> str:
     if resource.runway.is_known:
         return card.answer
     template = "{share} used" if resource.is_stored or resource.kind == "cpu" else "{share} of limit"
+    if resource.kind == "pool":
+        template = "{share} of the pool"
     return marked(tr(template, share=f"{100 * resource.share:.0f} %"), resource.is_assumed)
+
+
+def _bars(report: CapacityReport, selected: CapacityResource, option: CapacityOption | None) -> list[UseBar]:
+    """Return what the whole cluster uses, and the selected volume or else the fullest."""
+    known = [resource for resource in report.resources if resource.is_use_known]
+    shown = [resource for resource in known if resource.kind != "volume"]
+    volumes = [resource for resource in known if resource.kind == "volume" and resource.is_limit_known]
+    if selected.kind == "volume":
+        shown.append(selected)
+    elif volumes:
+        shown.append(max(volumes, key=lambda volume: volume.share))
+    return [UseBar(resource, _after_option(resource, option), _id(resource) == _id(selected)) for resource in shown]
 
 
 def _urgency(card: CapacityCard) -> tuple[bool, float]:

@@ -19,9 +19,11 @@ from hvgui.requests.capacity_options import CapacityOption, OptionWish
 _PROGRESS_MS = 150
 _PROGRESS_WIDTH = 70
 _MIN_ROWS = 2
+_FEW_ROWS = 3
 _USUAL_ROWS = 4
 _MAX_ROWS = 8
 _EDGE = 3
+_NOTABLE_DAYS = 7
 
 
 class OptionsPanel(Panel):
@@ -39,6 +41,8 @@ class OptionsPanel(Panel):
         self._answers = answers
         self.wish: OptionWish | None = None
         """That of the selected row."""
+        self._order: list[OptionWish | None] = []
+        """Of the rows. It stays while they are being finished, so that none moves under the pointer."""
         self._row_count = _USUAL_ROWS
         """It stays while new options are tried, so that the page doesn't jump."""
         self.table = OptionsTable(self)
@@ -84,14 +88,16 @@ class OptionsPanel(Panel):
         self.save.setAccessibleDescription(self.save.toolTip())
         self._show_progress()
 
-    def fit_into(self, height: int) -> None:
-        """Show as many whole rows as the panel has room for at this height. The others scroll."""
+    def fit_into(self, height: int, wanted_by_chart: int) -> None:
+        """Show as many whole rows as fit into this height. The chart's wish for more comes after the first few."""
         table = self.table
         around_rows = table.header().sizeHint().height()
         if table.horizontalScrollBar().maximum():
             around_rows += table.horizontalScrollBar().sizeHint().height()
         foot_height = 2 + max(self.note.minimumHeight(), self.add.sizeHint().height())
-        fitting = (height - 2 * _EDGE - foot_height - around_rows) // table.row_height
+        for_rows = height - 2 * _EDGE - foot_height - around_rows
+        few = min(_FEW_ROWS, for_rows // table.row_height)
+        fitting = max(few, (for_rows - wanted_by_chart) // table.row_height)
         rows = max(_MIN_ROWS, min(fitting, self._row_count, _MAX_ROWS))
         table.setFixedHeight(around_rows + rows * table.row_height)
 
@@ -107,9 +113,12 @@ class OptionsPanel(Panel):
 
     def _fill(self, why_unchangeable: str) -> None:
         answers = self._answers
-        options = answers.options
+        options = self._in_order()
         table = self.table
-        title = tr("Options to last {time}", time=months_text(answers.question.months))
+        months = answers.question.months
+        title = tr("Options")
+        if any(option.nearest.lasts(months) for option in options):
+            title = tr("Options to last {time}", time=months_text(months))
         pending_text = tr("not calculated") if answers.stopped else tr("calculating...")
         with QSignalBlocker(table):
             table.show_options(options, title, pending_text)
@@ -119,6 +128,18 @@ class OptionsPanel(Panel):
                 if item is not None and not item.isSelected():
                     table.setCurrentItem(item)
         self._row_count = len(options) or self._row_count
+
+    def _in_order(self) -> list[CapacityOption]:
+        """Return the cluster as it is, the proposals that gain time, the other proposals, and the user's own."""
+        options = {option.wish: option for option in self._answers.options}
+        if options.keys() != set(self._order):
+            self._order = sorted(options, key=lambda wish: self._rank(options[wish]))
+        return [options[wish] for wish in self._order]
+
+    def _rank(self, option: CapacityOption) -> tuple[bool, bool, bool]:
+        as_it_is = self._answers.options[0]
+        gains_time = option.nearest.is_known and option.nearest.days > as_it_is.nearest.days + _NOTABLE_DAYS
+        return option.wish is not None, option.wish in self._answers.wishes, not gains_time
 
     def _note_of(self, option: CapacityOption) -> str:
         report = self._answers.report
@@ -147,11 +168,11 @@ class OptionsPanel(Panel):
 
     def _on_selection_changed(self) -> None:
         for item in self.table.selectedItems():
-            self.wish = self._answers.options[self.table.indexOfTopLevelItem(item)].wish
+            self.wish = self._order[self.table.indexOfTopLevelItem(item)]
             self.selected.emit()
 
     def _try(self, row: int) -> None:
-        self.wish = self._answers.options[row].wish
+        self.wish = self._order[row]
         self.try_wanted.emit()
 
     def _remove(self) -> None:

@@ -27,12 +27,14 @@ from hvgui.gui.widgets.controls import enable_unless, link_button, with_name
 from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption
 
 _DATE_COLUMN = OPTION_HEADINGS.index("Lasts until")
+_LIMIT_COLUMN = OPTION_HEADINGS.index("Limited by")
 _ROOM_COLUMN = OPTION_HEADINGS.index("Room for VMs")
 NIGHT_COLUMN = OPTION_HEADINGS.index("Patch night")
 _LINK_COLUMN = len(OPTION_HEADINGS)
-_ROW_PADDING = 8
+_ROW_PADDING = 6
 _CELL_PADDING = 7
 _MIN_TITLE_LETTERS = 24
+_MIN_LIMIT_LETTERS = 14
 _EXPLANATIONS = {
     "Lasts until": "When the first thing runs out with this option.",
     "Limited by": "What runs out first. VMs can be moved off a full volume, so the next limit is named too.",
@@ -45,11 +47,10 @@ _LIMITS = {
     LimitedBy.CPU: "CPU",
     LimitedBy.VCPUS: "virtual processors",
     LimitedBy.STORAGE: "storage",
-    LimitedBy.OTHER: "another limit",
 }
 _SHEET = """
 QTreeView, QHeaderView {{ background: transparent; }}
-QHeaderView::section {{ background: transparent; color: {muted}; font-weight: 400; padding: 3px 10px; }}
+QHeaderView::section {{ background: transparent; color: {muted}; font-weight: 400; padding: 2px 10px; }}
 QHeaderView::section:first {{ color: {text}; font-weight: 600; }}
 QTreeView::item {{ padding: 0 {padding}px; border-bottom: 1px solid {border}; }}
 QTreeView::item:selected {{ background: {blue_band}; }}
@@ -100,6 +101,13 @@ class OptionsTable(QTreeWidget):
         self.headerItem().setText(0, title)
         if len(options) != self.topLevelItemCount():
             self._make_rows(len(options))
+        if options:
+            has_dates = any(option.nearest.is_known for option in options)
+            self.setColumnHidden(_DATE_COLUMN, not has_dates)
+            self.setColumnHidden(_LIMIT_COLUMN, not any(option.cells[_LIMIT_COLUMN] for option in options))
+        for link in self.links:
+            # A taller link would make its row taller than the panel expects.
+            link.setFixedHeight(self.row_height)
         for number, option in enumerate(options):
             if (item := self.topLevelItem(number)) is not None:
                 self._fill_row(item, option, pending_text)
@@ -131,8 +139,12 @@ class OptionsTable(QTreeWidget):
         inks = [scheme.text] * len(texts)
         room = option.room
         item.setToolTip(_ROOM_COLUMN, "")
-        if option.is_untried:
-            texts[_DATE_COLUMN] = pending_text
+        item.setToolTip(_LIMIT_COLUMN, texts[_LIMIT_COLUMN])
+        texts[_LIMIT_COLUMN] = _short_limit_text(option)
+        if option.is_untried or option.refused:
+            column = _ROOM_COLUMN if self.isColumnHidden(_DATE_COLUMN) else _DATE_COLUMN
+            texts[column] = pending_text if option.is_untried else texts[_DATE_COLUMN]
+            inks[column] = scheme.muted
         if room is not None and room.is_known and not option.refused:
             texts[_ROOM_COLUMN] = _room_text(room)
             item.setToolTip(_ROOM_COLUMN, "\n".join((*room.obstacles, room.why)))
@@ -148,6 +160,11 @@ class OptionsTable(QTreeWidget):
             date_font = semibold(date_font)
         elif not option.nearest.is_known:
             inks[_DATE_COLUMN] = scheme.muted
+        elif room is not None and room.obstacles:
+            # The cluster can't sustain the failure today, and this option doesn't change that.
+            texts[_DATE_COLUMN] = tr("{date} after a fix", date=texts[_DATE_COLUMN])
+            inks[_DATE_COLUMN] = scheme.muted
+        item.setToolTip(_DATE_COLUMN, option.refused or "\n".join(room.obstacles if room else ()))
         for column, (text, ink) in enumerate(zip(texts, inks, strict=True)):
             item.setText(column, text)
             item.setForeground(column, QColor(ink))
@@ -156,7 +173,7 @@ class OptionsTable(QTreeWidget):
         item.setSizeHint(0, QSize(0, self.row_height))
 
     def _fit_columns(self) -> None:
-        """Give each column what it needs, and spread the rest. The titles give way first."""
+        """Give each column what it needs, and spread the rest. The limits give way first, and then the titles."""
         metrics = self.fontMetrics()
         header = self.header()
         widths = [max(self.sizeHintForColumn(column), header.sectionSizeHint(column)) for column in range(_LINK_COLUMN)]
@@ -166,15 +183,20 @@ class OptionsTable(QTreeWidget):
         widths.append(metrics.horizontalAdvance(tr("Try in the lab")) + 3 * _CELL_PADDING)
         titles = (item.text(0) for row in range(self.topLevelItemCount()) if (item := self.topLevelItem(row)))
         longest_title = max(map(metrics.horizontalAdvance, titles), default=0)
-        widths[0] = max(widths[0], longest_title + 3 * _CELL_PADDING)
+        narrowest_title = metrics.horizontalAdvance("n" * _MIN_TITLE_LETTERS)
+        widths[0] = max(widths[0], narrowest_title, longest_title + 3 * _CELL_PADDING)
+        widths = [0 if self.isColumnHidden(column) else width for column, width in enumerate(widths)]
         spare = self.viewport().width() - sum(widths)
         if spare > 0:
             share = spare // _LINK_COLUMN
-            widths[1:_LINK_COLUMN] = [width + share for width in widths[1:_LINK_COLUMN]]
-        narrowest_title = metrics.horizontalAdvance("n" * _MIN_TITLE_LETTERS)
+            widths[1:_LINK_COLUMN] = [width + share if width else 0 for width in widths[1:_LINK_COLUMN]]
+        else:
+            narrowest_limit = min(widths[_LIMIT_COLUMN], metrics.horizontalAdvance("n" * _MIN_LIMIT_LETTERS))
+            widths[_LIMIT_COLUMN] = max(narrowest_limit, widths[_LIMIT_COLUMN] + spare)
         widths[0] = max(narrowest_title, self.viewport().width() - sum(widths[1:]))
         for column, width in enumerate(widths):
-            header.resizeSection(column, width)
+            if width:
+                header.resizeSection(column, width)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
@@ -185,11 +207,21 @@ class OptionsTable(QTreeWidget):
         return QWidget.focusNextPrevChild(self, is_forward)
 
 
+def _short_limit_text(option: CapacityOption) -> str:
+    """A long name of a volume would be in every row, and push out what differs between them."""
+    text = option.cells[_LIMIT_COLUMN]
+    name = "" if option.full_before is None else option.full_before.name
+    if len(name) > _MIN_LIMIT_LETTERS and text != name:
+        return text.replace(name, tr("A volume"), 1)
+    return text
+
+
 def _room_text(room: VmRoom) -> str:
     """Return the room with its limit, which explains why an option that adds something else gains no room."""
     if room.obstacles and room.vms_once_fixed:
-        limit = tr(_LIMITS[room.limit_once_fixed])
-        text = tr("{count} after a fix ({limit})", count=f"{room.vms_once_fixed:,}", limit=limit)
+        text = tr("0 ({count} after a fix)", count=f"{room.vms_once_fixed:,}")
+    elif room.limited_by is LimitedBy.OTHER:
+        text = f"{room.vms:,}"
     else:
         text = tr("{count} ({limit})", count=f"{room.vms:,}", limit=tr(_LIMITS[room.limited_by]))
     return marked(text, room.is_assumed)

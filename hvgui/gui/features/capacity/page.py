@@ -68,6 +68,7 @@ class CapacityPage(QWidget):
         """The report and the caveat from which `_answer` was made."""
         self.scroll_area = ScrollArea(self)
         self._banner_timer = timer("fit the answer of capacity", self, self._fit_banner, 0)
+        self._height_timer = timer("fit the options of capacity", self, self._fit_height, 0)
 
     def build(self) -> Iterator[None]:
         """Create and connect the widgets in steps."""
@@ -125,6 +126,7 @@ class CapacityPage(QWidget):
     def _show_report(self, report: CapacityReport) -> None:
         self.brief = self._answer_to(report)
         self.chart_panel.show_report(report, self.brief, self.options.option)
+        self.options.setVisible(self.chart_panel.details.isHidden())
         lacks_history = any(reason.code == TOO_LITTLE_HISTORY for reason in report.answer.reasons)
         takes_readings = self._bridge.cluster.readings.own is not None and is_simulated()
         self.chart_panel.add_readings.setVisible(lacks_history and takes_readings)
@@ -140,7 +142,8 @@ class CapacityPage(QWidget):
         panel = self.chart_panel
         options = self.options
         stops: list[QWidget] = [self._tab_bar, self._question_link, *panel.buttons.values()]
-        stops += [panel.add_readings, panel.resources, panel.chart, panel.details, panel.details.findings.more]
+        stops += [panel.resources, panel.add_readings, panel.chart, panel.bars]
+        stops += [panel.details, panel.details.findings.more]
         stops += [options.table, *options.table.links, *options.links]
         for stop, following in pairwise(stops):
             QWidget.setTabOrder(stop, following)
@@ -155,7 +158,7 @@ class CapacityPage(QWidget):
 
     def _fit_height(self) -> None:
         above = self.banner.height() + self.chart_panel.minimumSizeHint().height()
-        self.options.fit_into(self.scroll_area.height() - above - 3 * _GAP)
+        self.options.fit_into(self.scroll_area.height() - above - 3 * _GAP, self.chart_panel.chart.axes_height)
 
     # Choices
 
@@ -237,7 +240,8 @@ class CapacityPage(QWidget):
         if isinstance(event, QResizeEvent):
             if watched is self.banner and event.oldSize().width() != event.size().width():
                 self._banner_timer.start()
-            self._fit_height()
+            # A layout that is at work would miss the table's new height, and the foot would cover a row.
+            self._height_timer.start()
         return super().eventFilter(watched, event)
 
     def showEvent(self, event: QShowEvent) -> None:

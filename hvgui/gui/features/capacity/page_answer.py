@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.brief import Brief, Detail, Figure, as_sentence, sentences_of
 from hvgui.cluster.results.capacity import CapacityReport, CapacityResource, VmRoom
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.verdict import VerdictValue
+from hvgui.cluster.results.verdict import ReasonCode, VerdictValue
 from hvgui.cluster.values.marks import marked
 from hvgui.gui.style.translate import tr
 from hvgui.lab.capacity.report import (
@@ -34,17 +34,20 @@ def page_answer(report: CapacityReport, caveat: str = "", *, takes_readings: boo
     in_full = Detail(tr("How long it lasts"), sentences_of(whole.summary))
     # The list of oversized VMs can be long, so it comes last.
     others = sorted(whole.details, key=lambda detail: detail.link == OVERSIZED)
+    figures = (*_date_figures(report), *_room_figures(report.room))
+    if _is_unsettled(report):
+        figures = ()
     return replace(
         whole,
         sentence=headline.removesuffix("."),
         outcome=" ".join(filter(None, (*quiet_line, caveat))),
-        figures=(*_date_figures(report), *_room_figures(report.room)),
+        figures=figures,
         details=(in_full, _room_detail(report), _use_detail(report), *others),
     )
 
 
 def _without_advice_on_readings(answer: Brief) -> Brief:
-    text = tr("There is too little history to tell how fast the use grows. Change the question to enter a growth.")
+    text = tr("There is too little history to tell how fast the use grows. Enter a growth under Change the question.")
     remarks = (replace(old, text=text) if old.code == TOO_LITTLE_HISTORY else old for old in answer.remarks)
     answer = replace(answer, remarks=tuple(remarks))
     if answer.code == TOO_LITTLE_HISTORY:
@@ -57,6 +60,9 @@ def _without_advice_on_readings(answer: Brief) -> Brief:
 
 def _sentences(report: CapacityReport, whole: Brief) -> tuple[str, ...]:
     """Return the headline, and then the sentences of the quiet line."""
+    if _is_unsettled(report):
+        headline = tr("It isn't known yet how much capacity is left")
+        return (headline, tr("Some VMs are waiting for a node. Until they run again, the dates below are provisional."))
     if (first := _plain_limit(report)) is not None:
         return (*_plain_sentences(report, first), *_why_no_room(report.room))
     sentences = sentences_of(whole.summary)
@@ -72,6 +78,14 @@ def _sentences(report: CapacityReport, whole: Brief) -> tuple[str, ...]:
     # The other verdicts begin their sentence with what a headline would say.
     title = (verdict.title,) if verdict.value is VerdictValue.AT_A_PRICE else ()
     return (*title, *sentences_of(verdict.sentence), *_growth_sentences(report))
+
+
+def _is_unsettled(report: CapacityReport) -> bool:
+    """Return whether the answer is only unknown because a failover hasn't ended. Known harm comes first."""
+    verdict = report.verdict
+    if verdict is None or report.answer.rating is not Rating.UNKNOWN:
+        return False
+    return any(reason.code == ReasonCode.UNSETTLED.value for reason in verdict.reasons)
 
 
 def _why_no_room(room: VmRoom | None) -> Iterator[str]:
@@ -106,12 +120,12 @@ def _plain_limit(report: CapacityReport) -> CapacityResource | None:
 
 def _plain_sentences(report: CapacityReport, first: CapacityResource) -> Iterator[str]:
     question = report.question
-    headline = "{name} run out first" if first.kind == "virtual processors" else "{name} runs out first"
-    yield tr(headline, name=first.label)
+    runs_out = "{name} run out" if first.kind == "virtual processors" else "{name} runs out"
+    is_too_soon = report.answer.rating.is_trouble
+    headline = runs_out + (" in less than {time}" if is_too_soon else " first")
+    yield tr(headline, name=first.label, time=months_text(question.months))
     yield tr("Until then, {loss} can fail.", loss=question.spare_for.loss)
-    if report.answer.rating.is_trouble:
-        yield tr("That is less than the {time} that the cluster should last.", time=months_text(question.months))
-    elif report.answer.rating is Rating.UNKNOWN or not report.runway.is_trusted:
+    if not is_too_soon and (report.answer.rating is Rating.UNKNOWN or not report.runway.is_trusted):
         if report.runway.doubt:
             yield tr("The date is uncertain, because {doubt}.", doubt=report.runway.doubt)
         else:
@@ -149,6 +163,8 @@ def _room_figures(room: VmRoom | None) -> Iterator[Figure]:
         return
     kind = tr("like {name}", name=room.name) if room.name else room.kind
     label = tr("more VM {kind}" if room.vms == 1 else "more VMs {kind}", kind=kind)
+    if not room.is_known:
+        label = tr("room for VMs {kind}", kind=kind)
     count = room.count_text
     if room.is_known and room.vms and room.doubts:
         count = tr("Up to {count}", count=count)

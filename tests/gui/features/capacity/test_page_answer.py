@@ -12,9 +12,13 @@ from hvgui.cluster.results.brief import Brief, Figure, sentences_of
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, NewVmSize, SpareFor
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
+from hvgui.engine import run
+from hvgui.engine.state.world import Silent
 from hvgui.gui.features.capacity.page_answer import page_answer
 from hvgui.lab.capacity.report import capacity_report
+from hvgui.requests.nodes.failures import CrashNode
 
 pytestmark = pytest.mark.thorough
 
@@ -44,7 +48,7 @@ def test_sound_cluster_gets_a_headline_a_date_and_the_room() -> None:
 def test_amber_date_says_what_it_falls_short_of() -> None:
     brief = page_answer(_report("medium-business-3", CapacityQuestion(months=60)))
     assert brief.rating is Rating.WARNING
-    assert brief.outcome.endswith("That is less than the 5 years that the cluster should last.")
+    assert brief.sentence == "Memory runs out in less than 5 years"
 
 
 def test_room_for_no_vm_has_its_reason_beside_a_green_date() -> None:
@@ -52,6 +56,15 @@ def test_room_for_no_vm_has_its_reason_beside_a_green_date() -> None:
     brief = page_answer(report)
     assert (brief.rating, brief.figures[1].value) == (Rating.GOOD, "0")
     assert report.room.why and brief.outcome.endswith(report.room.why)
+
+
+def test_answer_has_no_figures_while_vms_wait_for_a_node() -> None:
+    world = _lab("medium-business-3").world.fork()
+    run.apply(world, CrashNode(NodeId(1)), Silent())
+    run.advance_to(world, world.now_ns + 60 * 10**9, Silent())
+    brief = page_answer(capacity_report(world.cluster, world.now_ns))
+    assert (brief.rating, brief.figures) == (Rating.UNKNOWN, ())
+    assert brief.sentence == "It isn't known yet how much capacity is left"
 
 
 def test_volume_that_is_nearly_full_leads_and_the_failure_follows() -> None:
