@@ -70,8 +70,8 @@ FOLLOWED_TEXTS = {
     # What leads to a lab
     "Try in the lab": _REHEARSE,
     "{fix}": "Rehearse: {fix}",
-    "Applies the selected option to the lab. One Undo takes it back.": (
-        "Opens a lab of this moment in its own window, and applies the selected option there."
+    "Applies this option to the lab. One Undo takes it back.": (
+        "Opens a lab of this moment in its own window, and applies this option there."
     ),
     "Lets this happen in the lab. You can undo it.": (
         "Opens a lab of this moment in its own window, and lets this happen there."
