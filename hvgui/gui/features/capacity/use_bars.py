@@ -80,7 +80,7 @@ class UseBars(PaintedChart):
         words = QRectF(place.left(), place.top() + (left_over - bar_height) / 2, place.width(), metrics.height())
         track = QRectF(place.left(), words.bottom() + _MARGIN, place.width(), bar_height)
         use = _use_text(bar.resource, self._spare_for)
-        for text, color in ((_option_text(bar), line_color(ColorRole.THIRD)), (use, colors().text)):
+        for text, color in ((_option_text(bar), line_color(ColorRole.THIRD)), (use, QColor(colors().text))):
             if text:
                 write(painter, words, text, color, is_right=True)
                 words.setWidth(max(0.0, words.width() - metrics.horizontalAdvance(text) - 4 * _MARGIN))
