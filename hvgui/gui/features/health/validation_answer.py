@@ -28,7 +28,7 @@ _MAX_FIGURES = 3
 
 
 def validation_brief(report: ValidationReport, *, lacks_real_findings: bool = False) -> Brief:
-    """Return the answer. A part of the tests can find trouble, but only all of them make it green.
+    """Return the answer. A selection of the tests can find trouble, but only a run of all of them is green.
 
     `lacks_real_findings`: the real cluster has findings that its lab doesn't.
     """
@@ -39,7 +39,7 @@ def validation_brief(report: ValidationReport, *, lacks_real_findings: bool = Fa
         rating = Rating.UNKNOWN
         sentences = sentences[1:]
     elif rating is Rating.GOOD and report.counts[Verdict.NOT_CHECKED]:
-        rating = Rating.UNKNOWN
+        # What no inventory has is counted, and leaves the color alone. A failed query has another verdict.
         headline = tr("The tests that could run found no problem")
         sentences = [tr("hvgui has no data for the others. Run Test-Cluster on the real cluster for those.")]
     brief = Brief(headline, rating, outcome=" ".join(sentences), figures=_figures(report))

@@ -86,11 +86,16 @@ def test_each_result_of_a_validation_has_figures_and_only_success_is_green(verdi
     assert (brief.rating is Rating.GOOD) is (verdict is Verdict.SUCCESS)
 
 
+def test_validation_counts_what_no_inventory_has_and_stays_green():
+    brief = validation_brief(_validation(Verdict.SUCCESS, Verdict.NOT_CHECKED))
+    assert (brief.rating, brief.figures_text) == (Rating.GOOD, "1 not checked, 1 succeeded")
+    assert "Test-Cluster" in brief.outcome
+
+
 def test_validation_is_gray_if_it_is_partial_in_doubt_or_outdated():
     briefs = (
         validation_brief(_validation(Verdict.SUCCESS, is_complete=False)),
         validation_brief(_validation(Verdict.SUCCESS, Verdict.NOT_CHECKED, code=NOT_READ)),
-        validation_brief(_validation(Verdict.SUCCESS, Verdict.NOT_CHECKED)),
         outdated_brief(_validation(Verdict.SUCCESS)),
     )
     assert {brief.rating for brief in briefs} == {Rating.UNKNOWN}
