@@ -34,6 +34,8 @@ from hvgui.gui.shell.application import Application
 from lockstep import finish_deferred_work
 
 _LEAVE_THE_LAB = ("file.quit", "file.close", "file.sample", "file.recent", "view.", "time.play", "edit.")
+_FOLLOW_THE_SELECTED_VM = ("file.import-vm",)
+"""They need no object, but open with the VM that is selected."""
 _CONTROLS = (
     QAbstractButton,
     QAbstractItemView,
@@ -81,6 +83,8 @@ def subject_for(app: Application, command: Command, preferred: Sequence[Ref] = (
     refs = [ref for ref in (*preferred, *every_object(context.cluster)) if ref.kind in command.on] or [
         Ref(Kind.CLUSTER)
     ]
+    if command.id in _FOLLOW_THE_SELECTED_VM:
+        refs[:0] = [ref for ref in preferred if ref.kind is Kind.VM]
     for ref in refs:
         if objects.exists(context.cluster, ref) and verdict(command, context.about((ref,))).enabled:
             return ref

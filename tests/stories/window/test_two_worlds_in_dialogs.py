@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 import uuid
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor
@@ -27,6 +28,7 @@ from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.lab.workers.pacing import DutyCycle
 from lockstep import LockstepBot
+from read_in_full import vm_in
 from shown_things import shown_in, window_on
 from two_worlds import (
     IN_EVERY_IMPORT,
@@ -36,7 +38,9 @@ from two_worlds import (
     under_note,
     unmarked_differences,
     unread_figures,
+    unread_node,
     unread_pool,
+    unread_vm_sizes,
 )
 
 
@@ -113,6 +117,41 @@ def test_expand_disk_draws_no_size_that_was_not_read(
     assert not unmarked_differences(first, second)
     assert any("Check in the guest which volume" in shown.text for shown in first)
     assert not any("volume will have" in shown.text for shown in first)
+
+
+@pytest.mark.thorough
+def test_import_marks_the_hardware_of_an_original_whose_disks_were_read(
+    qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
+) -> None:
+    """In the sweep of all dialogs, disks "of unknown size" excuse the rest of their line."""
+    commands = [command for command in COMMANDS if command.id == "file.import-vm"]
+    first, second = _worlds(qtbot, styled_application, unread_vm_sizes(), commands, tmp_path)
+    assert not unmarked_differences(first, second)
+    assert any("1 processor (assumed)" in shown.text for shown in first)
+
+
+@pytest.mark.thorough
+def test_import_of_unread_files_only_gives_its_least_time(
+    qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
+) -> None:
+    """The lab copies nothing of them in either world, so the time doesn't differ."""
+    commands = [command for command in COMMANDS if command.id == "file.import-vm"]
+    inventory = unread_vm_sizes()
+    disk = vm_in(inventory, "WEB")["HardDrives"][0]
+    del disk["Size"], disk["FileSize"]
+    first, _ = _worlds(qtbot, styled_application, inventory, commands, tmp_path)
+    texts = [shown.text for shown in first]
+    assert any(re.search(r"≥ \d+ s", text) for text in texts), texts
+
+
+@pytest.mark.thorough
+def test_import_claims_nothing_of_a_vm_whose_node_did_not_answer(
+    qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
+) -> None:
+    commands = [command for command in COMMANDS if command.id == "file.import-vm"]
+    first, second = _worlds(qtbot, styled_application, unread_node(), commands, tmp_path)
+    assert not unmarked_differences(first, second)
+    assert not [shown.text for shown in first if "no disk" in shown.text or shown.text == "ELM (best)"]
 
 
 @pytest.mark.thorough

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -14,6 +14,7 @@ from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of, extende
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.vms.import_vm.graphs import space_change
 from hvgui.gui.features.vms.import_vm.job import ImportJob
@@ -72,8 +73,17 @@ def _from_forecast(job: ImportJob) -> Brief:
     brief = forecast_brief(job.cluster, job.draft.plan, forecast.preview)
     if not brief.figures:
         return brief
-    brief = replace(brief, figures=(*brief.figures, *_sizes(job)))
+    times = brief.figures if forecast.preview.time_range else _as_minimums(job, brief.figures)
+    brief = replace(brief, figures=(*times, *_sizes(job)))
     return with_reasons(brief, (_effect_on_others(job), _where_files_go(job), _memory_left_behind(job)))
+
+
+def _as_minimums(job: ImportJob, times: Iterable[Figure]) -> tuple[Figure, ...]:
+    """The lab copies nothing of a file whose size wasn't read, so the real copy takes longer."""
+    place = job.place
+    if place is None or job.draft.plan.choices.in_place or not space_change(job, place).is_minimum:
+        return tuple(times)
+    return tuple(replace(time, value=marked(f"≥ {time.value}")) for time in times)
 
 
 def _memory_left_behind(job: ImportJob) -> str:
@@ -88,7 +98,7 @@ def _sizes(job: ImportJob) -> Iterator[Figure]:
     if place is None or job.draft.plan.choices.in_place:
         return
     change = space_change(job, place)
-    originals = {copy.original.id for copy in job.draft.plan.copies if isinstance(copy.request, CloneVm)}
+    originals = job.draft.plan.cloned_vms
     is_assumed = has_assumed_file(job.cluster, originals)
     size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
     yield from copy_figures(job, size_bytes, is_assumed=is_assumed, is_minimum=change.is_minimum)
@@ -193,7 +203,8 @@ def _while_running(job: ImportJob) -> Brief:
         sentence = tr("Copying the files of {vms}", vms=vms)
     else:
         sentence = tr("Starting {vms} on {nodes}", vms=vms, nodes=nodes)
-    answer = brief_of(sentence, Rating.IN_PROGRESS, _failures(job)[:1], figures=(*time_figures(job), *_sizes(job)))
+    figures = (*_as_minimums(job, time_figures(job)), *_sizes(job))
+    answer = brief_of(sentence, Rating.IN_PROGRESS, _failures(job)[:1], figures=figures)
     return replace(answer, outcome=answer.outcome or _where_files_go(job))
 
 
@@ -204,7 +215,7 @@ def _when_done(job: ImportJob) -> Brief:
         sentence = tr("{vms} started on {nodes}", vms=vms, nodes=nodes)
     else:
         sentence = tr("Added {vms} to {nodes}", vms=vms, nodes=nodes)
-    figures = (whole_time(seconds_of(tasks) or 0.0), *_sizes(job))
+    figures = (*_as_minimums(job, [whole_time(seconds_of(tasks) or 0.0)]), *_sizes(job))
     answer = brief_of(sentence, Rating.GOOD, job.lasting_warnings(), figures=figures)
     return replace(answer, outcome=answer.outcome or _where_files_go(job))
 

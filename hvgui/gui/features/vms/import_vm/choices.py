@@ -30,7 +30,8 @@ def _best_node_text(cluster: Cluster, plan: CopyPlan) -> str:
     if len(plan.copies) > 1:
         return tr("Best nodes")
     if plan.targets and plan.targets[0].is_suitable:
-        return tr("{node} (best)", node=node_name(cluster, plan.targets[0].node))
+        template = "{node} (not checked)" if is_doubted(cluster, plan.targets[0]) else "{node} (best)"
+        return tr(template, node=node_name(cluster, plan.targets[0].node))
     return tr("Best node")
 
 

@@ -11,10 +11,14 @@ from PySide6.QtWidgets import QTreeWidget, QTreeWidgetItem
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
+from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.configuration import file_key
@@ -67,23 +71,28 @@ def _sentence_for(error: BaseException) -> str:
     return tr("Unexpected error: {why}.", why=str(error) or type(error).__name__)
 
 
-def vm_summary(vm: VirtualMachine, *, is_size_unread: bool = False) -> str:
-    """Describe a VM's size in one line."""
+def vm_summary(vm: VirtualMachine, cluster: Cluster | None = None) -> str:
+    """Describe a VM's size in one line. `cluster`: the one that it's in, which knows what wasn't read."""
     if not vm.disks:
-        disks = tr("no disk")
-    elif is_size_unread:
+        is_unread = cluster is not None and source_of(cluster, Topic.VM_DISKS, vm).is_guess
+        disks = tr("disks not read") if is_unread else tr("no disk")
+    elif cluster is not None and source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess:
         disks = counted(len(vm.disks), "{count} disk of unknown size", "{count} disks of unknown size")
     elif not files_bytes(vm):
         disks = counted(len(vm.disks), "{count} empty disk", "{count} empty disks")
     else:
         count = counted(len(vm.disks), "{count} disk", "{count} disks")
         disks = tr("{disks} of {size}", disks=count, size=format_bytes(files_bytes(vm)))
-    return f"{_hardware(vm)}, {disks}"
+    return f"{_hardware(vm, cluster)}, {disks}"
 
 
-def _hardware(vm: VirtualMachine) -> str:
+def _hardware(vm: VirtualMachine, cluster: Cluster | None = None) -> str:
     processors = counted(vm.vcpus, "{count} processor", "{count} processors")
-    return f"{format_bytes(vm.memory.settings.startup_bytes)}, {processors}"
+    memory = format_bytes(vm.memory.settings.startup_bytes)
+    if cluster is not None:
+        memory = with_mark(memory, cluster, vm, Input.VM_MEMORY)
+        processors = with_mark(processors, cluster, vm, Input.VM_PROCESSORS)
+    return f"{memory}, {processors}"
 
 
 def checked_vms(tree: QTreeWidget, scan: ScanResult) -> Iterator[FoundVm]:

@@ -14,13 +14,16 @@ from typing import Any
 from PySide6.QtWidgets import QAbstractButton, QWidget
 
 from hvgui.cluster.records.gaps import RecordFact
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
 from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.new_files import is_stand_in, new_root
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.imports.found_vms import MAX_VCPUS, FoundVm
@@ -125,7 +128,7 @@ class ImportForm(FormPage):
         )
         self.node.control.setMinimumWidth(_MIN_LIST_WIDTH)
         self.switch.control.setMinimumWidth(_MIN_LIST_WIDTH)
-        self.volumes = VolumeChooser(max_rows=3)
+        self.volumes = VolumeChooser(max_rows=5)
         self.place = volume_field(
             "copy place", tr("Store on, &best first"), self.volumes, disabled_reason=self._why_no_place
         )
@@ -385,12 +388,23 @@ class ImportForm(FormPage):
         is_size_unread = not self._has_export() and any(
             source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess for vm in originals
         )
-        self.volumes.offer(options, may_need_more=is_size_unread)
+        is_need_assumed = not self._has_export() and (
+            has_assumed_file(cluster, [vm.id for vm in originals])
+            or any(rests_on_stand_in(cluster, vm, Input.VM_MEMORY) for vm in originals)
+        )
+        self.volumes.offer(options, may_need_more=is_size_unread, is_need_assumed=is_need_assumed)
+
+    def _has_assumed_hardware(self) -> bool:
+        original = self._original_vm
+        return original is not None and rests_on_stand_in(
+            self._bridge.cluster, original, Input.VM_MEMORY, Input.VM_PROCESSORS
+        )
 
     def _offer_nodes(self) -> None:
         for target in self.plan.targets:
             if target.node == self.plan.copies[0].vm.owner:
-                self.node.details["tip"] = target.explanation
+                is_assumed = self._has_assumed_hardware() or any(left.is_assumed for left in target.lefts)
+                self.node.details["tip"] = marked(target.explanation, is_assumed)
         self.node.offer(node_choices(self._bridge.cluster, self.plan))
 
     # From the fields to the draft

@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QSizePolicy, QStackedWidget, QTabBar, QWidget
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.figures import has_assumed_file
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
@@ -144,7 +145,8 @@ class ImportGraphs(QWidget):
         place = job.place
         size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
         change = NO_CHANGE if place is None else space_change(job, place)
-        views = work_views(job, tr("Left to copy"), size_bytes)
+        is_assumed = has_assumed_file(job.cluster, job.draft.plan.cloned_vms)
+        views = work_views(job, tr("Left to copy"), size_bytes, is_assumed=is_assumed)
         if views and starts_vms(job) and job.backend.is_simulated:
             # Where the speed is a guess, the band around the copying matters most.
             views.insert(1 if is_imported(job.cluster) else 0, progress_view(job, views[0]))

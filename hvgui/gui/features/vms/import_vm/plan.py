@@ -14,7 +14,7 @@ from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import free_macs
 from hvgui.cluster.rules.volume_space import StoragePlace, put_used_bytes
-from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
@@ -97,6 +97,11 @@ class CopyPlan:
     """All nodes for the first VM, the best first."""
     refusals: tuple[Problem, ...] = ()
     """Why nothing could be planned."""
+
+    @cached_property
+    def cloned_vms(self) -> frozenset[VmId]:
+        """The originals that are in the cluster."""
+        return frozenset(copy.original.id for copy in self.copies if isinstance(copy.request, CloneVm))
 
     @cached_property
     def blockers(self) -> tuple[Problem, ...]:

@@ -12,9 +12,7 @@ from PySide6.QtGui import QKeyEvent, QWheelEvent
 from PySide6.QtWidgets import QComboBox, QListView, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
@@ -334,9 +332,7 @@ class SourceField(QWidget):
             return ""
         if self.original is None:
             return f"{vms[0].name}: {vm_summary(vms[0])}"
-        lines = [
-            vm_summary(vms[0], is_size_unread=source_of(self._bridge.cluster, RecordFact.FILE_SIZES, vms[0]).is_guess)
-        ]
+        lines = [vm_summary(vms[0], self._bridge.cluster)]
         if copy_problem(self._bridge.cluster, vms[0]) is None:
             lines += map(str, memory_warnings(vms[0]))
         return "\n".join(lines)
