@@ -49,6 +49,8 @@ class Outlook:
 
     arrivals: Mapping[VmId, NodeId] = field(default_factory=dict)
     """Each VM is dashed on its next node, until it's there."""
+    restarting: frozenset[VmId] = frozenset()
+    """The arriving VMs that still run, but will fail and start anew."""
     nodes: Mapping[NodeId, NodeMark] = field(default_factory=dict)
     troubles: Mapping[VmId, tuple[str, Rating]] = field(default_factory=dict)
     """The state and tone of VMs that will suffer."""
@@ -111,6 +113,7 @@ class JobPicture(PictureArea):
 
     def _draw(self) -> None:
         self._maker.landings = self.outlook.arrivals
+        self._maker.restarting = self.outlook.restarting
         self.cards.show_picture(self._with_marks(self._maker.picture(with_volumes=False)))
         if self._node_to_reveal is not None:
             self._reveal_timer.start()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from functools import partial
 
 from msgspec.structs import replace
@@ -67,6 +67,8 @@ class PictureMaker:
         """VMs that aren't stored on it are dimmed."""
         self.landings: Mapping[VmId, NodeId] = {}
         """Where VMs will be according to a forecast or a drag."""
+        self.restarting: Collection[VmId] = ()
+        """Those of them that will start anew there, with their startup memory."""
         self.harm_tones = HarmTones()
         self.offers: Mapping[Ref, DropOffer] = {}
         self.key: Key = ()
@@ -144,6 +146,8 @@ class PictureMaker:
             vm = cluster.vms.get(vm_id)
             if vm is not None and vm.owner != node and (vm.state.holds_memory or needs_memory(cluster, vm)):
                 outline = maker.tile(vm, is_outline=True)
+                if vm_id in self.restarting:
+                    outline = replace(outline, size_bytes=vm.memory.settings.startup_bytes)
                 outlines.setdefault(node, []).append(outline)
         return outlines
 

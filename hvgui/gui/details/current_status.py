@@ -434,7 +434,7 @@ def _task_text(cluster_view: ClusterView, task: Task) -> str:
     if task.message and (task.state is TaskState.QUEUED or not has_passes(task)):
         return sentence(task.message)
     if task.phase is Phase.COPYING and progress is not None:
-        template = "Pass {number}: {left}. The VM keeps running meanwhile."
+        template = "Pass {number}: {left}."
         left = marked(pass_text(progress), is_task_assumed(cluster_view.cluster, task))
         return tr(template, number=max(1, progress.pass_number), left=left)
     if task.kind in (TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT) and task.phase is Phase.SAVING:

@@ -85,7 +85,7 @@ def _without_condition(cluster: Cluster, verdict: FailureVerdict, sentence: str)
 
 
 def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureText:
-    """Describe what the failure of its node does to a VM. The color is that of the verdict on the node."""
+    """Describe what the failure of its node does to a VM. The color is never better than the verdict on the node."""
     node = node_name(cluster, vm.owner)
     verdict = _verdict_of(cluster, outcome)
     fate = next((fate for fate in outcome.fates if fate.vm == vm.id), None)
@@ -93,17 +93,17 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         return _unknown(node, outcome.refused or tr("The simulation has no result for {name}.", name=vm.name))
     if not fate.is_clustered:
         why = tr("{name} isn't highly available, so it waits for {node}.", name=vm.name, node=node)
-        return FailureText(verdict.rating, tr("If {node} fails: stays offline", node=node), why)
+        return FailureText(verdict.rating, tr("If {node} fails, the VM stays offline", node=node), why)
     if verdict.value is VerdictValue.UNKNOWN:
         if verdict.reasons[0].code is ReasonCode.UNSETTLED:
             return _unknown(node, tr("It depends on where the VMs that are down or waiting now will restart."))
-        in_trial = "It restarts in a trial, but {why}."
+        in_trial = "The VM restarts in the simulation, but {why}."
         if fate.node is None:
-            in_trial = "It stays offline in a trial, but {why}."
+            in_trial = "The VM stays offline in the simulation, but {why}."
         return _unknown(node, tr(in_trial, why=reason_clause(cluster, verdict.reasons[0])))
     if fate.down_seconds is None or fate.node is None:
         why = fate.why if outcome.has_quorum else tr("The cluster loses quorum.")
-        return FailureText(verdict.rating, tr("If {node} fails: stays offline", node=node), why)
+        return FailureText(verdict.rating, tr("If {node} fails, the VM stays offline", node=node), why)
     target = node_name(cluster, fate.node)
     span = format_seconds(max(1, round(fate.down_seconds)))
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
@@ -118,19 +118,21 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
             del certain[0]
     clauses = [reason_clause(cluster, reason) for reason in certain[:_MAX_REASONS]]
     is_lost = verdict.value is VerdictValue.NO
+    low_on_memory = _low_on_memory(fate.node, outcome)
     why_parts = (
         doubt,
         tr("It has no network there.") if fate.is_cut_off else "",
         tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
-        _low_on_memory(fate.node, outcome),
+        low_on_memory,
         lost if fate.connections_lost else "",
     )
-    title = tr("If {node} fails: restarts on {target} in {span}", node=node, target=target, span=span)
+    title = tr("If {node} fails, the VM restarts on {target} in {span}", node=node, target=target, span=span)
     if doubt:
-        title = tr("If {node} fails: its restart is unknown, and the cluster can't sustain the failure", node=node)
+        title = tr("The cluster can't sustain a failure of {node}, and the VM may not restart", node=node)
     elif is_lost:
         title = tr("{restart}, but {harm}", restart=title, harm=harm)
-    return FailureText(verdict.rating, title, " ".join(filter(None, why_parts)))
+    tone = Rating.WARNING if low_on_memory and verdict.rating is Rating.GOOD else verdict.rating
+    return FailureText(tone, title, " ".join(filter(None, why_parts)))
 
 
 def _doubt_on_restart(cluster: Cluster, vm: VirtualMachine, verdict: FailureVerdict) -> str:
@@ -142,7 +144,7 @@ def _doubt_on_restart(cluster: Cluster, vm: VirtualMachine, verdict: FailureVerd
     if not doubts:
         return ""
     own = (reason for reason in doubts if reason.gap is not None and vm.id in reason.gap.vms)
-    return tr("It restarts in a trial, but {why}.", why=reason_clause(cluster, next(own, doubts[0])))
+    return tr("The VM restarts in the simulation, but {why}.", why=reason_clause(cluster, next(own, doubts[0])))
 
 
 def _verdict_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureVerdict:
@@ -158,7 +160,7 @@ def _low_on_memory(node: NodeId, outcome: WhatIfOutcome) -> str:
 
 
 def _unknown(node: str, why: str) -> FailureText:
-    return FailureText(Rating.UNKNOWN, tr("If {node} fails: unknown", node=node), why)
+    return FailureText(Rating.UNKNOWN, tr("It isn't known what happens if {node} fails", node=node), why)
 
 
 class FailureForecast(QObject):
@@ -203,9 +205,7 @@ class FailureForecast(QObject):
         self._renew(node)
         name = node_name(self._view.cluster, node)
         if self._result is None:
-            return FailureText(
-                Rating.UNKNOWN, tr("If {node} fails: ...", node=name), tr("Simulating on a copy of the lab.")
-            )
+            return FailureText(Rating.UNKNOWN, tr("Simulating a failure of {node}...", node=name), "")
         if isinstance(self._result, str):
             return _unknown(name, self._result)
         text = describe(self._result)

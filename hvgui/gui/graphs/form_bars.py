@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from PySide6.QtWidgets import QWidget
+from PySide6.QtWidgets import QSizePolicy, QWidget
 
+from hvgui.cluster.results.tones import Ink
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.request_form import titled
 
-_STYLE = BarStyle(row_height=30, bar_height=14, has_track=True, width=400)
+_STYLE = BarStyle(row_height=30, bar_height=14, width=400)
+"""The bars compare sizes. With a track behind them, they would read as fill levels."""
 
 
 class FormBars(BarChart):
@@ -19,6 +21,7 @@ class FormBars(BarChart):
 
     def __init__(self, page: FormPage, accessible_name: str, bars: Callable[[], Sequence[ChartBar]]) -> None:
         super().__init__(f"{page.objectName()} bars", accessible_name, _STYLE)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self._bars_of_form = bars
         page.changed.connect(self._update_bars)
         self._update_bars()
@@ -36,7 +39,7 @@ def form_bar(label: str, value: float, text: str, *, is_chosen: bool = False) ->
     """Return a bar that is gray unless the form is about it."""
     if is_chosen:
         return ChartBar(label, value, text, value, is_bold=True)
-    return ChartBar(label, value, text, value, used=value)
+    return ChartBar(label, value, text, value, Ink.MUTED)
 
 
 def bars_beside(page: FormPage, title: str, bars: Callable[[], Sequence[ChartBar]], *below: QWidget) -> QWidget:

@@ -210,7 +210,7 @@ class PassChart(PaintedChart):
             return
         size = format_bytes(self.bars[-1].threshold_bytes)
         room = row.width() - 1.3 * metrics.horizontalAdvance(title)
-        legend = tr("Threshold: below {size}, {vm} switches over", size=size, vm=self._vm)
+        legend = tr("{vm} switches over when less than {size} is left", size=size, vm=self._vm)
         if not self._vm or metrics.horizontalAdvance(legend) + _SAMPLE_WIDTH + _GAP > room:
             legend = tr("Threshold {size}", size=size)
         self._paint_legend_entry(painter, row, legend, _threshold_pen())

@@ -246,13 +246,16 @@ class _BandItems:
             self._label.hide()
             return
         self._set_text(band)
-        middle = (visible_left + visible_right) / 2
-        self._label.setPos(middle, top)
-        horizontal = _anchor(
-            (middle - start) / seconds_per_pixel,
-            (end - start) / seconds_per_pixel,
-            self._label.textItem.boundingRect().width(),
-        )
+        width = self._label.textItem.boundingRect().width()
+        is_too_narrow = band.role is not ColorRole.STEP and room < width
+        if is_too_narrow and (visible_left - start) / seconds_per_pixel >= width:
+            # The band would strike the label through, and so would the "now" line just behind it.
+            self._label.setPos(visible_left, top)
+            horizontal = 1.0
+        else:
+            middle = (visible_left + visible_right) / 2
+            self._label.setPos(middle, top)
+            horizontal = _anchor((middle - start) / seconds_per_pixel, (end - start) / seconds_per_pixel, width)
         self._label.setAnchor((horizontal, -_LABEL_ROW_HEIGHTS * _LABEL_ROWS.get(band.role, 0)))
         self._label.show()
 

@@ -120,13 +120,14 @@ class JobGraph(QWidget):
         """A single view needs no button, and has the graph's own title."""
         self.chart.replace_title(_NO_TITLE if len(views) > 1 else QSize(0, 0))
         metrics = self.fontMetrics()
-        title_width = _title_width([metrics.horizontalAdvance(view.title) for view in views], self.width())
+        titles = self._button_titles(views)
+        title_width = _title_width([metrics.horizontalAdvance(title) for title in titles], self.width())
         for place, view in enumerate(views):
             button = self.buttons.get(view.name) or self._new_button(view.name)
             if self._button_row.indexOf(button) != place:
                 self._button_row.removeWidget(button)
                 self._button_row.insertWidget(place, button)
-            text = metrics.elidedText(view.title, Qt.TextElideMode.ElideMiddle, title_width)
+            text = metrics.elidedText(titles[place], Qt.TextElideMode.ElideMiddle, title_width)
             button.setText(escape_mnemonic(text))
             button.setAccessibleName(view.title)
             button.setToolTip(view.title if text != view.title else "")
@@ -135,6 +136,16 @@ class JobGraph(QWidget):
         offered = {view.name for view in views}
         for name, button in self.buttons.items():
             button.setVisible(name in offered and len(views) > 1)
+
+    def _button_titles(self, views: Sequence[GraphView]) -> list[str]:
+        """Return the titles, of which the longest give way to their short forms until all fit."""
+        width_of = self.fontMetrics().horizontalAdvance
+        room = self.width() - _BUTTON_PADDING * len(views)
+        titles = [view.title for view in views]
+        for place in sorted(range(len(views)), key=lambda place: -width_of(views[place].title)):
+            if sum(width_of(title) for title in titles) > room:
+                titles[place] = views[place].short_title or titles[place]
+        return titles
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Fit the titles to the new width."""

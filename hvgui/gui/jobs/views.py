@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
@@ -58,6 +58,8 @@ class GraphView:
     limits: Sequence[LimitLine] = ()
     is_assumed: bool = False
     """Whether its lines rest on a stand-in."""
+    short_title: str = ""
+    """For its button, if the row has no room for all titles."""
 
 
 def forecast_line(job: Job[Any], metric: Metric) -> Line:
@@ -122,7 +124,7 @@ def storage_views(job: Job[Any], place: StoragePlace | None, change: SpaceChange
         return views
     if metric := free_space_metric(cluster, place):
         title = tr("Space on {place}", place=place.name_in(cluster))
-        views.append(metric_view(job, title, Quantity.BYTES, metric, "Free"))
+        views.append(replace(metric_view(job, title, Quantity.BYTES, metric, "Free"), short_title=tr("Space")))
     elif place.drive and (free_bytes := known_room(cluster, place)) is not None:
         views.append(_drive_view(job, place, free_bytes, change))
     # VMs in other places count too, because they can share the storage system.
@@ -130,7 +132,8 @@ def storage_views(job: Job[Any], place: StoragePlace | None, change: SpaceChange
     if has_other_vms and (metric := latency_metric(place)):
         curves = partial(_latency_curves, job, metric)
         note = _latency_note(job, place)
-        views.append(GraphView("latency", tr("Other VMs' latency"), Quantity.LATENCY, curves, (metric,), note=note))
+        view = GraphView("latency", tr("Other VMs' latency"), Quantity.LATENCY, curves, (metric,), note=note)
+        views.append(replace(view, short_title=tr("Latency")))
     return views
 
 
@@ -145,7 +148,7 @@ def _drive_view(job: Job[Any], place: StoragePlace, free_bytes: int, change: Spa
         return [plain_curve(*step_lines(job, before_bytes, after_bytes), name="Free")]
 
     title = tr("Space on {place}", place=place.name_in(job.cluster))
-    return GraphView("volume_free_bytes", title, Quantity.BYTES, curves, is_measured=False)
+    return GraphView("volume_free_bytes", title, Quantity.BYTES, curves, is_measured=False, short_title=tr("Space"))
 
 
 def _latency_curves(job: Job[Any], metric: tuple[str, int]) -> list[Curve]:

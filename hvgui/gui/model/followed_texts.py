@@ -43,7 +43,6 @@ FOLLOWED_TEXTS = {
     ),
     # Answers
     "Simulated on a copy of the lab.": _SIMULATED,
-    "Simulating on a copy of the lab.": "Simulating with the last poll.",
     "Simulating on a copy of the lab...": "Simulating with the last poll...",
     "Simulating the night on a copy of the lab...": "Simulating the night with the last poll...",
     "Rehearsing {night} on a copy of the lab...": "Simulating {night}...",

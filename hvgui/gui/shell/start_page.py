@@ -64,7 +64,7 @@ SHOWN_AT_START = "welcome/at start"
 """The setting for whether hvgui starts with this page or with the last lab."""
 _SAMPLES = {
     "todays-business": ("Medium business", "Start here: migrate a VM."),
-    "article-lab": ("Tour of Hyper-V", "Learn migration and failover."),
+    "article-lab": ("Two-node test lab", "Take the tour of Hyper-V."),
     "inherited-cluster": ("Inherited cluster", "Find what nobody has fixed."),
     "hyperconverged": ("Hyperconverged cluster", "Fail a drive, watch the repair."),
     "small-business": ("Small business", "Try to move a busy database."),

@@ -29,7 +29,7 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
-from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
+from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 
 if TYPE_CHECKING:
@@ -46,8 +46,8 @@ class Suggestion(NamedTuple):
     subject: Callable[[Cluster], Ref | None]
     done_by: tuple[type[Request], ...] = ()
     without_subject: str = "No clustered virtual machine is running. Start one first."
-    played_by: tuple[type[Request], ...] = ()
-    """Requests that only count once the suggestion was opened, because other dialogs send them too."""
+    is_done_by_opening: bool = False
+    """Whether its dialog shows all there is to see without a change."""
 
 
 def _running_vm(cluster: Cluster, is_preferred: Callable[[VirtualMachine], bool]) -> Ref | None:
@@ -121,7 +121,7 @@ _STEPS = (
         "vm.memory",
         _vm_with_dynamic_memory,
         (SetMemory, RestartWithMemory),
-        played_by=(SetLoad,),
+        is_done_by_opening=True,
     ),
     Suggestion(
         "tour",
@@ -224,6 +224,8 @@ class TryStrip(QFrame):
         elif suggestion is _DRIVE_FAILURE:
             window.reveal(Ref(Kind.POOL, cluster.pool.san))
         self._opened.add(suggestion.name)
+        if suggestion.is_done_by_opening:
+            self.tried.add(suggestion.name)
         self.refresh()
         self.command_wanted.emit(suggestion.command, (subject,))
 
@@ -233,10 +235,7 @@ class TryStrip(QFrame):
 
     def _note_sent(self, submission: Submission) -> None:
         for suggestion in self._buttons:
-            kinds = suggestion.done_by
-            if suggestion.name in self._opened:
-                kinds += suggestion.played_by
-            if isinstance(submission.request, kinds) and suggestion.name not in self.tried:
+            if isinstance(submission.request, suggestion.done_by) and suggestion.name not in self.tried:
                 self.tried.add(suggestion.name)
                 self._opened.add(suggestion.name)
                 self.refresh()

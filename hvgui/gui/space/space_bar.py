@@ -101,7 +101,8 @@ class SpaceBar(PaintedChart):
             return self._change.caption
         sentences = []
         if picture.excess_bytes:
-            sentences.append(tr("The used space lacks {size} of memory files", size=format_bytes(picture.excess_bytes)))
+            excess = format_bytes(picture.excess_bytes)
+            sentences.append(tr("The bar adds {size} for estimated memory files", size=excess))
         if picture.left_out_bytes:
             sentences.append(tr("{size} of memory files aren't counted", size=format_bytes(picture.left_out_bytes)))
         is_all_read = not any(part.is_minimum for part in picture.parts)

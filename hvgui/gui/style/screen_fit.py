@@ -49,6 +49,8 @@ def move_on_screen(window: QWidget) -> None:
     """Move a window so that all of it is on its screen."""
     area = screen_area(window)
     frame = window.frameGeometry()
+    if frame.size() == window.size():  # A window that is only about to appear has no frame yet.
+        frame.setSize(frame.size() + _FRAME)
     left = max(area.left(), min(frame.left(), area.right() + 1 - frame.width()))
     top = max(area.top(), min(frame.top(), area.bottom() + 1 - frame.height()))
     if (left, top) != (frame.left(), frame.top()):

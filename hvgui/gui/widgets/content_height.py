@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from PySide6.QtCore import QCoreApplication, QEvent, QObject, QSize, Qt
+from PySide6.QtCore import QCoreApplication, QEvent, QObject, QPoint, QSize, Qt
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QAbstractItemView, QAbstractScrollArea, QPlainTextEdit, QSizePolicy, QWidget
 
@@ -90,6 +90,10 @@ class ContentHeight(QObject):
 
     def _add(self, pixels: int) -> None:
         wanted = self._dialog.size() + QSize(0, pixels)
+        handle = self._dialog.windowHandle()
+        if handle is not None and not handle.isExposed():
+            # It was centered while it was low. Once it can be seen, its fields stay where they are.
+            self._dialog.move(self._dialog.pos() - QPoint(0, pixels // 2))
         grow_on_screen(self._dialog, wanted)
         self._has_stopped = self._dialog.height() < wanted.height()
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, Remark, brief_of, sentences_of
+from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, brief_of, sentences_of
 from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.harm_answer import (
     HARM,
@@ -48,9 +48,9 @@ def failure_answer(
     told = forecast.brief or Brief(forecast.message)
     down_remarks = list(_remarks_on_down_vms(trial, harm))
     all_remarks = [*down_remarks, *remarks, *_remarks_of_forecast(told, forecast, harm)]
-    why = Detail(WHY, sentences_of(told.outcome or told.sentence))
+    story = Detail("What would happen", sentences_of(told.outcome or told.sentence))
     figures = outage_figures(harm, has_earlier_outage=bool(trial.already_unavailable))
-    brief = brief_of("No VM would be interrupted", Rating.GOOD, all_remarks, (why, *told.details), figures)
+    brief = brief_of("No VM would be interrupted", Rating.GOOD, all_remarks, (story, *told.details), figures)
     if harm.stops_cluster:
         brief = under_headline(
             brief, Brief("The cluster would stop", Rating.BAD, outcome="It loses quorum.", code=HARM)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
@@ -46,6 +47,16 @@ def test_a_node_is_chosen_by_mouse_and_by_keyboard(qtbot: QtBot, picture: JobPic
     cards.go_to(node_ref(FIRST))
     qtbot.keyClick(cards, Qt.Key.Key_Space)
     assert chosen == [SECOND, FIRST]
+
+
+def test_vm_that_will_restart_counts_with_its_startup_memory(picture: JobPicture, office_facts: ClusterView) -> None:
+    cluster = office_facts.cluster
+    vm = next(cluster.vms[vm] for vm in cluster.vms_on(FIRST) if cluster.vms[vm].is_running)
+    startup_bytes = vm.memory.settings.startup_bytes
+    cluster.put(replace(vm, assigned_bytes=startup_bytes // 4))
+    picture.show_outlook(Outlook(arrivals={vm.id: SECOND}, restarting=frozenset({vm.id})))
+    free_bytes = cluster.free_bytes_on(SECOND) - startup_bytes
+    assert picture.cards.placed.picture.cards[1].footer == f"{format_bytes(free_bytes)} will be free"
 
 
 def test_memory_that_will_be_free_counts_the_vms_that_leave(picture: JobPicture, office_facts: ClusterView) -> None:

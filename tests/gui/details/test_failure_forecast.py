@@ -37,8 +37,8 @@ def test_second_fault_does_not_promise_the_restart_of_a_vm_with_an_iso_on_its_no
     card = failure_forecast_of(world.cluster, vm, run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vm.owner,))))
 
     assert card.tone is Rating.BAD
-    assert card.verdict.startswith("If HV2 fails: its restart is unknown")
-    assert card.why.startswith("It restarts in a trial, but a file of DC1 is on a share inside the cluster.")
+    assert card.verdict == "The cluster can't sustain a failure of HV2, and the VM may not restart"
+    assert card.why.startswith("The VM restarts in the simulation, but a file of DC1 is on a share inside the cluster.")
 
 
 def test_pages_name_the_vm_that_no_node_can_host() -> None:
@@ -50,6 +50,17 @@ def test_pages_name_the_vm_that_no_node_can_host() -> None:
     assert failure_forecast_of(world.cluster, vms[3], outcome).verdict.endswith("but VM00 stays offline")
 
 
+@pytest.mark.parametrize(("gigabytes", "tone"), [(4, Rating.GOOD), (15, Rating.WARNING)])
+def test_restart_on_a_node_that_is_then_low_on_memory_is_not_green(gigabytes: int, tone: Rating) -> None:
+    vms = (small_vm(0, 0, gigabytes=14), small_vm(1, 1, gigabytes=gigabytes))
+    world = new_world(small_record(vms, 2, PROFILES["2022"]), 3)
+
+    card = failure_forecast_of(world.cluster, vms[0], run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vms[0].owner,))))
+
+    assert card.tone is tone
+    assert ("low on memory" in card.why) is (tone is Rating.WARNING)
+
+
 def test_unaffected_vm_says_what_its_forecast_waits_for_after_a_crash() -> None:
     world = new_world(small_record((small_vm(0, 0), small_vm(1, 1)), 5), 3)
     run.apply(world, CrashNode(world.cluster.vms[0].owner), Unwatched())
@@ -58,7 +69,7 @@ def test_unaffected_vm_says_what_its_forecast_waits_for_after_a_crash() -> None:
 
     card = failure_forecast_of(world.cluster, vm, run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vm.owner,))))
 
-    assert card.verdict == "If NODE2 fails: unknown"
+    assert card.verdict == "It isn't known what happens if NODE2 fails"
     assert card.why == "It depends on where the VMs that are down or waiting now will restart."
 
 

@@ -129,8 +129,6 @@ def test_menu_opens_before_the_commands_are_loaded(qtbot: QtBot, early: MainWind
 def test_start_page_has_every_sample_with_its_title(early: MainWindow) -> None:
     page = early.opening_page.first
     titles = {card.objectName(): card.text() for card in page.cards}
-    assert titles["welcome article-lab"] == "Tour of Hyper-V"
-    titles["welcome article-lab"] = "Two-node test lab"
     assert titles == {f"welcome {one.name}": one.title for one in sample_infos()}
 
 

@@ -27,6 +27,18 @@ def _dialog_with_list(qtbot: QtBot) -> tuple[QDialog, QListWidget]:
     return dialog, rows
 
 
+def test_dialog_that_grows_as_it_opens_keeps_its_middle(qtbot: QtBot) -> None:
+    dialog = QDialog()
+    qtbot.addWidget(dialog)
+    height = ContentHeight(dialog, lambda: _FULL_SIZE)
+    dialog.winId()
+    dialog.move(100, 200)
+    middle = dialog.geometry().center().y()
+    height.use_full_size()
+    assert dialog.size() == _FULL_SIZE
+    assert abs(dialog.geometry().center().y() - middle) <= 1
+
+
 def test_dialog_grows_with_its_list_up_to_its_full_size(qtbot: QtBot) -> None:
     dialog, rows = _dialog_with_list(qtbot)
     low = round(MIN_HEIGHT * text_scale(dialog))

@@ -186,8 +186,8 @@ def test_migration_from_right_click_to_result(
     speed = dialog.answer.brief.details[1].lines[-1]
     assert ("Compression and skipping empty memory" in speed) == (lab == "todays-business")
     assert "empty memory" in why
-    assert speed.endswith("That's the full speed of the link.") == (lab == "article-lab")
-    assert speed.startswith("1.2 GB/s") == (lab == "todays-business")
+    assert ("That's the full speed of the link." in speed) == (lab == "article-lab")
+    assert speed.startswith("Memory is sent at 1.2 GB/s") == (lab == "todays-business")
     # The click starts the clock. The end that the verdict names is that of the dashed line.
     session.set_speed(2.0)
     press(qtbot, dialog)

@@ -92,10 +92,8 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
     qtbot.waitUntil(lambda: any(one.vm == vm.id and one.kind is TaskKind.FAILOVER for one in ended))
     task = next(one for one in ended if one.vm == vm.id and one.kind is TaskKind.FAILOVER)
     seconds = round(in_seconds(task.ended_ns - began_ns))
-    assert (
-        first
-        == f"If {cluster.nodes[vm.owner].name} fails: restarts on {cluster.nodes[task.target].name} in {seconds} s"
-    )
+    source, target = cluster.nodes[vm.owner].name, cluster.nodes[task.target].name
+    assert first == f"If {source} fails, the VM restarts on {target} in {seconds} s"
 
 
 @pytest.mark.thorough

@@ -305,7 +305,7 @@ class FailureGraphs(QWidget):
         troubles = dict.fromkeys(interrupted, (tr("Interrupted"), Rating.WARNING))
         troubles.update(_network_troubles(trial.network_losses, trial.harm))
         troubles.update(dict.fromkeys(trial.offline, (tr("Offline"), Rating.BAD)))
-        return Outlook(arrivals=trial.targets, nodes=marks, troubles=troubles)
+        return Outlook(arrivals=trial.targets, restarting=frozenset(interrupted), nodes=marks, troubles=troubles)
 
     def _node_marks(self, draft: FailureDraft, trial: FailurePreview | None) -> dict[NodeId, NodeMark]:
         marks: dict[NodeId, NodeMark] = {}

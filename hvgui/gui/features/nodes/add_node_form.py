@@ -129,7 +129,7 @@ class NewServerForm(FormPage):
         node = self._node
         if node is None:
             return
-        as_it_is = Choice(_AS_IT_IS, tr("Same as {node}: {model}", node=node.name, model=node.processor.model))
+        as_it_is = Choice(_AS_IT_IS, tr("Same as {node}", node=node.name))
         catalogue = (Choice(key, title) for key, title in processor_titles(self._cluster.profile).items())
         with self.filling():
             self.processor.offer((as_it_is, *catalogue))
@@ -151,6 +151,8 @@ class NewServerForm(FormPage):
         processor = self._template if model is None else model.processor()
         logical = self.sockets.value * processor.cores_per_socket * processor.threads_per_core
         words = server_text(logical, int(self.memory.value), slat=processor.slat)
+        if model is None and self._node is not None:
+            words = f"{processor.model}. {words}"  # The list has no room for it.
         node = self._node
         if (
             node is not None

@@ -122,10 +122,7 @@ def add_storage(context: CommandContext) -> Steps:
 def _add_storage_on_new_lun(context: CommandContext) -> Steps:
     # As large as the largest volume, so that it can relieve any of them.
     size_bytes = max((volume.size_bytes for volume in context.cluster.volumes.values()), default=_NEW_LUN_BYTES)
-    outcome = tr(
-        "There is no available storage, so a new LUN is created. All nodes will access it as a folder below "
-        "C:\\ClusterStorage."
-    )
+    outcome = tr("A new LUN will become a volume. All nodes will access it as a folder below C:\\ClusterStorage.")
     title = tr("Add storage")
     form = yield from _lun_form(context, title, size_bytes, outcome, name="add storage", verb=title)
     form.review.follow_up = lambda: (AddSharedVolume(next_lun_id(context.cluster)),)
@@ -174,7 +171,7 @@ def _lun_form(context: CommandContext, title: str, size_bytes: int, outcome: str
         new = form_bar(lun_name.value, capacity.value, format_bytes(capacity.value), is_chosen=True)
         return [new, *(form_bar(lun.name, lun.size_bytes, format_bytes(lun.size_bytes)) for lun in largest)]
 
-    picture = bars_beside(page, tr("LUNs of this storage system"), bars)
+    picture = bars_beside(page, tr("Capacity of the LUNs on this storage system"), bars)
     yield page
     return RequestForm(context, page, requests, verb=verb, picture=picture, summary=lambda: outcome)
 

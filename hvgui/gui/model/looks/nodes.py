@@ -44,7 +44,7 @@ class _Condition(enum.Enum):
     SET_UP_WRONGLY = ("Up, misconfigured", "adjustments", Rating.WARNING, "Misconfigured")
     ISOLATED = ("Down, waiting for quorum", "server-off", Rating.WARNING, "Waiting for quorum")
     WITH_ITS_VMS = ("Isolated, keeps its VMs", "server-off", Rating.WARNING, "Isolated")
-    OFF_ISOLATED = ("Down, still treated as isolated", "bolt", Rating.BAD, "Down (isolated)")
+    OFF_ISOLATED = ("Down, the cluster still waits for it", "bolt", Rating.BAD, "Down (isolated)")
     SERVICE_CRASHED = ("Isolated, Cluster service restarting", "refresh", Rating.WARNING, "Isolated")
     SERVICE_RESTARTS = ("Down, Cluster service restarting", "refresh", Rating.BAD, "Service restarting")
     UNANSWERED = ("No answer", "help", Rating.WARNING, "")

@@ -22,8 +22,8 @@ _LIMITS = {
     SpeedLimit.LINK: "That's the full speed of the link.",
     SpeedLimit.SHARED_LINK: "It shares the link with other traffic.",
     SpeedLimit.LATENCY: "The network's latency keeps it from using the link's full speed.",
-    SpeedLimit.STREAM: "One TCP/IP connection can't use the link's full speed. Its speed is an estimate.",
-    SpeedLimit.COMPRESSION: "Compressing the memory is slower than sending it. Its speed is an estimate.",
+    SpeedLimit.STREAM: "The link is faster, but hvgui estimates that one TCP/IP connection can't send more.",
+    SpeedLimit.COMPRESSION: "The link is faster, but hvgui estimates that compression can't keep up.",
     SpeedLimit.SMB_LIMIT: "The link is faster, but the bandwidth limit for SMB allows no more.",
     SpeedLimit.PLATFORM: "The link is faster, but this lab limits the speed of migrations.",
 }
@@ -52,14 +52,18 @@ def speed_text(job: MigrateJob, scene: MigrationScene) -> str:
         return ""
     if has_assumed_link(job.cluster, task):
         return ""  # It would only describe the stand-in.
-    speed = tr("{rate} over {network}.", rate=format_rate(progress.link_bytes_per_second), network=network)
+    speed = tr(
+        "Memory is sent at {rate} (network: {network}).",
+        rate=format_rate(progress.link_bytes_per_second),
+        network=network,
+    )
     limit = _LIMITS[progress.limit]
     if progress.limit is SpeedLimit.STREAM and job.transport is Transport.SMB:
         limit = _MEASURED_SMB
     if rests_on_stand_in(job.cluster, scene.vm, Input.VM_MEMORY):
         return marked(speed)
     ended_task = scene.expected or task
-    return " ".join(filter(None, (speed, _shrinking_text(ended_task.result), tr(limit))))
+    return " ".join(filter(None, (speed, tr(limit), _shrinking_text(ended_task.result))))
 
 
 def has_assumed_link(cluster: Cluster, task: Task) -> bool:

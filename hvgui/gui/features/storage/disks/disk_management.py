@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from PySide6.QtCore import QPoint, QSignalBlocker, Qt
+from PySide6.QtCore import QPoint, QSignalBlocker, QSize, Qt
 from PySide6.QtWidgets import QMenu, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -60,6 +60,7 @@ from hvgui.requests.storage.guest_disks import (
     guest_problems,
 )
 
+_SIZE = QSize(760, 648)
 _NUMBER_COLUMNS = (4, 5, 6)
 
 _CODES_OF_MADE_UP_PATH = ("mount-path", "same")
@@ -73,7 +74,7 @@ class DiskManagement(FormDialog):
         picture = QWidget()
         title = tr("Disk Management in {vm}", vm=context.cluster.vms[vm].name)
         page = AnswerPage(title, "disk management", (), picture)
-        page.form_width = 260
+        page.opening_size = _SIZE
         page.fits_contents = True
         super().__init__(page, context.parent)
         self.setObjectName("disk management")
@@ -111,8 +112,14 @@ class DiskManagement(FormDialog):
             remark.setText(
                 tr("The real guest wasn't read. Only new disks have volumes here, and their drive letters are assumed.")
             )
-        self.page.add_rows((self._selection, self._actions, remark))
-        picture.setLayout(vbox((PictureArea(self.bars), 1), self._heading, (self.volumes, 1), margins=0, spacing=10))
+        self.form_area.hide()  # There is nothing to fill in.
+        self.buttons.put_left(self._actions)
+        column = vbox((PictureArea(self.bars), 1), self._selection, margins=0, spacing=10)
+        column.addWidget(self._heading)
+        column.addWidget(self.volumes, 1)
+        if remark.text():
+            column.addWidget(remark)
+        picture.setLayout(column)
 
     # Display
 

@@ -24,7 +24,11 @@ def traffic_view(
     """Return the view with a curve for each group."""
     curves = partial(_curves, job, traffic, groups, new_slots)
     metrics = tuple(disk_metrics(job.cluster.vms[job.vms[0]], groups))
-    return GraphView("activity", tr("Disk activity"), Quantity.RATE, curves, metrics)
+    note = ""
+    if new_slots and job.backend.is_simulated:
+        note = tr("In the lab, a guest spreads its load evenly over the disks that it uses.")
+    title = tr("Disk activity")
+    return GraphView("activity", title, Quantity.RATE, curves, metrics, note=note, short_title=tr("Activity"))
 
 
 def _curves(

@@ -48,7 +48,7 @@ class MoveStorageForm(JobForm):
         self._new_node = choice(
             "storage node", tr("&Virtual machine"), None, nodes, shown=lambda: self._can_change_node
         )
-        self._chooser = VolumeChooser(max_rows=6)
+        self._chooser = VolumeChooser()
         for dropped_on in context.chosen(frozenset({Kind.VOLUME})):
             self._chooser.choose(StoragePlace(VolumeId(dropped_on.number)))
         self._folder = FolderField(

@@ -134,7 +134,7 @@ class NewVmForm(JobForm):
         self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, MEMORY, codes=("memory",))
         self.disk = quantity("new vm disk", tr("&Disk"), 60 * GIB, SIZE, empty=tr("No disk"), codes=("disk-size",))
         yield
-        self.volumes = VolumeChooser(max_rows=3)
+        self.volumes = VolumeChooser()
         self.volumes.offer(_storage_options(cluster, 0, self._target))
         self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._no_disk)
         self.folder = FolderField(

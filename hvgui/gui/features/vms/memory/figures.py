@@ -19,6 +19,8 @@ from hvgui.gui.model.labels.vms import shows_unmonitored
 from hvgui.gui.style.translate import tr
 
 _MAX_NAMED_VMS = 3
+_MAX_NAME_IN_LABEL = 8
+"""A longer name would take the room of the sentence beside the figures."""
 
 
 class _Sizes(NamedTuple):
@@ -37,13 +39,16 @@ def large_figures(outlook: MemoryOutlook) -> Iterator[Figure]:
     sizes: _Sizes | None = _Sizes(vm.assigned_bytes, outlook.present(DEMAND, vm), cluster.free_bytes_on(node.id))
     assigned = tr("assigned")
     demand = tr("demand")
-    free = tr("free on {node}", node=node.name)
+    node_name = node.name if len(node.name) <= _MAX_NAME_IN_LABEL else tr("its node")
+    free = tr("free on {node}", node=node_name)
     if outlook.draft.changes and vm.assigned_bytes:
         sizes = _sizes_after_change(outlook)
         # The legend below has the present values under the usual names.
         assigned = tr("then assigned")
+        if outlook.restarts(vm) and outlook.as_drafted(vm).memory.settings.dynamic:
+            assigned = tr("at its peak")
         demand = tr("needed")
-        free = tr("left on {node}", node=node.name)
+        free = tr("left on {node}", node=node_name)
     if sizes is None:
         return
     if sizes.assigned_bytes:

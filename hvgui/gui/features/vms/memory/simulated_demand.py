@@ -8,7 +8,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 from PySide6.QtCore import QSignalBlocker, Qt, Signal
 from PySide6.QtGui import QKeyEvent
-from PySide6.QtWidgets import QSlider, QWidget
+from PySide6.QtWidgets import QComboBox, QSlider, QWidget
 
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
@@ -144,6 +144,9 @@ class SimulatedDemand(QWidget):
             self.slider.setRange(0, ceil(reach_bytes / self._notch_bytes))
             self.slider.setValue(round(demand_bytes / self._notch_bytes))
         self._show_amount(demand_bytes)
+        if isinstance(self.pattern.control, QComboBox):
+            # The usual demand may rise and fall too.
+            self.pattern.control.setItemText(0, tr("None") if self._usual.is_tried(vm) else tr("As usual"))
         if self._sent is None:
             with QSignalBlocker(self.pattern):
                 self.pattern.value = self._usual.preset_of(vm)
