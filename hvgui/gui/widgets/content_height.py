@@ -90,8 +90,8 @@ class ContentHeight(QObject):
 
     def _add(self, pixels: int) -> None:
         wanted = self._dialog.size() + QSize(0, pixels)
-        handle = self._dialog.windowHandle()
-        if handle is not None and not handle.isExposed():
+        has_window = self._dialog.testAttribute(Qt.WidgetAttribute.WA_WState_Created)
+        if has_window and not self._dialog.windowHandle().isExposed():
             # It was centered while it was low. Once it can be seen, its fields stay where they are.
             self._dialog.move(self._dialog.pos() - QPoint(0, pixels // 2))
         grow_on_screen(self._dialog, wanted)

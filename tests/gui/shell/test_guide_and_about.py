@@ -125,6 +125,7 @@ _BUTTONS = {
         "Try in the lab...",
         "More...",
         "Change the question...",
+        "Choose columns...",
     ),
 }
 """Buttons of dialogs that have no command."""
