@@ -118,5 +118,5 @@ def test_unknown_failure_is_said_once(tmp_path):
     world = new_world(_without_third_node(tmp_path), 3)
     node = next(node for node in world.cluster.nodes.values() if node.name == "HV3")
     card = node_forecast_of(world.cluster, run_trial(world, WhatIfCase(WhatIfKind.CRASH, (node.id,))))
-    assert card.verdict == "It isn't known what happens if HV3 fails"
+    assert card.verdict == "If HV3 fails: unknown"
     assert card.why.startswith("Reason: HV3 couldn't be read")

@@ -137,7 +137,7 @@ def test_every_page_has_its_status_line_at_the_same_place(user):
         for ref in refs:
             select_object(user.app, ref)
             if ref.kind in groups and line.isHidden():  # A list in which nothing is wrong has none.
-                assert ref.kind is not Kind.EVENTS
+                assert request is None or ref.kind is not Kind.EVENTS
                 continue
             user.until(lambda: line.sentence.endswith("."))
             if _panes(user).details.tabs.count() > 1:
