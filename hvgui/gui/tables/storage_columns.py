@@ -193,6 +193,12 @@ LUN_TABLE = TableKind(
 )
 
 
+def _volume_size_bytes(view: ClusterView, volume: Volume) -> int | None:
+    if source_of(view.cluster, RecordFact.USED_SPACE, volume).is_stand_in:
+        return None
+    return volume.size_bytes
+
+
 def _volume_free_bytes(view: ClusterView, volume: Volume) -> int | None:
     if source_of(view.cluster, RecordFact.USED_SPACE, volume).is_stand_in:
         return None
@@ -221,9 +227,7 @@ VOLUME_TABLE = TableKind(
         _VOLUME_LOOKS.state_column(12),
         Column("coordinator", "Coordinator", lambda view, volume: coordinator_text(view.cluster, volume), 10),
         _used_column(_volume_used_share, _is_capacity_assumed),
-        Number(
-            "size", "Capacity", lambda _, volume: volume.size_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed
-        ),
+        Number("size", "Capacity", _volume_size_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed),
         LiveNumber("free", "Free", _volume_free_bytes, 8, format_bytes, is_assumed=_is_capacity_assumed),
         LiveNumber(
             "growth",

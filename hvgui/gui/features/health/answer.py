@@ -11,7 +11,7 @@ from hvgui.requests.health.report import PATCH_NIGHT, HealthReport, HealthSeveri
 
 _LABELS = {
     HealthSeverity.CRITICAL: ("critical", "critical"),
-    HealthSeverity.WARNING: ("warning", "warnings"),
+    HealthSeverity.WARNING: (HealthSeverity.WARNING.value, "warnings"),
     HealthSeverity.INFO: ("smaller finding", "smaller findings"),
 }
 
