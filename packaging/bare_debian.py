@@ -35,6 +35,8 @@ def build(root: Path, suite: str, mirror: str | None, include: str = "python3,ca
     if mirror:
         command.append(mirror)
     subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+    # A temporary folder is only open to its owner, so an ordinary user couldn't run anything in it.
+    root.chmod(0o755)
 
 
 @contextlib.contextmanager
