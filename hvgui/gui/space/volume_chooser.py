@@ -40,7 +40,7 @@ class VolumeChooser(QListView):
 
     chosen_changed = Signal()
 
-    def __init__(self, parent: QWidget | None = None, *, max_rows: int = 6) -> None:
+    def __init__(self, parent: QWidget | None = None, *, max_rows: int = 5) -> None:
         super().__init__(parent)
         self.options: tuple[VolumeOption, ...] = ()
         self.home: StoragePlace | None = None

@@ -55,12 +55,14 @@ class ObjectList(TableView):
         self._claims: dict[int, WidthClaim] = {}
         """Those of the columns that were measured for the present rows and font."""
         self._has_measured_rows = False
+        self._has_measured_loads = model.world.sample is not None
         self._is_fitting = False
         self._dragged_letters = [remembered_number(self._width_key(column)) for column in model.columns]
         """The widths that the user has set, or 0."""
         self.header().sectionResized.connect(self._on_section_resized)
         model.layoutChanged.connect(self._measure_first_rows)
         model.dataChanged.connect(self._make_room_for_states)
+        model.dataChanged.connect(self._measure_first_loads)
         self._is_ready = True
 
     def _new_header(self) -> QHeaderView:
@@ -103,6 +105,12 @@ class ObjectList(TableView):
 
     def _measure_first_rows(self) -> None:
         if not self._has_measured_rows:
+            self._measure_again()
+
+    def _measure_first_loads(self) -> None:
+        """A lab that has never run has no loads, so its columns had no gauges to measure."""
+        if not self._has_measured_loads and self._records.world.sample is not None:
+            self._has_measured_loads = True
             self._measure_again()
 
     def _make_room_for_states(self, first: QModelIndex) -> None:

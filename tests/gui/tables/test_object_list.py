@@ -121,6 +121,15 @@ def test_bar_stands_in_until_there_is_history_and_only_visible_rows_get_a_graph(
     assert len(bars) == bar_count - len(graphs)
 
 
+def test_a_title_moves_over_its_gauges_with_the_first_loads(new_list, measure):
+    view = new_list()
+    cpu = COLUMNS.index("cpu")
+    assert not view.header().has_gauges[cpu]
+    measure([1])
+    view.model().notify_all()
+    assert view.header().has_gauges[cpu]
+
+
 def test_graph_has_the_last_ten_minutes_and_no_line_where_nothing_was_measured(office_bridge, measure):
     trends = Trends(office_bridge)
     measure(range(1, 900, 2), lambda second: 0.9 if second < 290 else 0.2)

@@ -128,7 +128,7 @@ class ImportForm(FormPage):
         )
         self.node.control.setMinimumWidth(_MIN_LIST_WIDTH)
         self.switch.control.setMinimumWidth(_MIN_LIST_WIDTH)
-        self.volumes = VolumeChooser(max_rows=5)
+        self.volumes = VolumeChooser(max_rows=4)
         self.place = volume_field(
             "copy place", tr("Store on, &best first"), self.volumes, disabled_reason=self._why_no_place
         )
