@@ -1,34 +1,38 @@
-"""The first picture of the guide: the window with its tree, and the menu that a right click on a VM opens."""
+"""The first picture of the guide: the window with its tree, the list of VMs, and the menu of one of them."""
 
 from __future__ import annotations
 
 from PySide6.QtCore import QPoint
 
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.building.sample_editions import newest_edition
-from hvgui.gui.details.failure_forecast import FailureForecast
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.tables.vm_columns import VM_TABLE
 from pictures.scene import Scene
 
-_VM = "APP01"
-_INTO_ROW = QPoint(90, 12)
+_VM = "APP03"
+_INTO_ROW = QPoint(90, 14)
+_HISTORY_SECONDS = 600
 
 
 class ContextMenuScene(Scene):
-    """Selects a VM of the first sample, and opens its menu in the tree."""
+    """Selects a VM of the first sample, and opens its menu in the list."""
 
     PICTURES = ("right-click",)
 
     def play(self) -> None:
         """Take the picture."""
-        window = self._app.window
         panes, bridge = self.open_sample(newest_edition("todays-business"))
-        self._skip_to(180)  # so that the graphs have some history
-        panes.reveal(vm_ref(next(vm.id for vm in bridge.cluster.vms.values() if vm.name == _VM)))
+        panes.reveal(Ref(Kind.SERVICES))
+        bridge.session.set_speed(40.0)
+        bridge.session.play()
+        self._wait(lambda: bridge.time_ns >= nanoseconds(_HISTORY_SECONDS))
+        bridge.session.set_speed(1.0)
+        table = panes.details.tables[VM_TABLE.id]
+        table.setFocus()
+        table.choose([vm_ref(next(vm.id for vm in bridge.cluster.vms.values() if vm.name == _VM))])
         self._settle(1500)
-        self._wait(
-            lambda: any(forecast.latest.tone is not Rating.UNKNOWN for forecast in window.findChildren(FailureForecast))
-        )
-        tree = panes.inventory.tree
-        place = tree.viewport().mapTo(window, tree.visualRect(tree.currentIndex()).topLeft() + _INTO_ROW)
+        corner = table.visualRect(table.currentIndex()).topLeft()
+        place = table.viewport().mapTo(self._app.window, corner + _INTO_ROW)
         self._write("right-click", self._with_context_menu(panes, place))
+        bridge.session.pause()
