@@ -85,7 +85,7 @@ def _without_condition(cluster: Cluster, verdict: FailureVerdict, sentence: str)
 
 
 def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureText:
-    """Describe what the failure of its node does to a VM. The color is never better than the verdict on the node."""
+    """Describe what the failure of its node does to a VM. The color is that of the verdict on the node."""
     node = node_name(cluster, vm.owner)
     verdict = _verdict_of(cluster, outcome)
     fate = next((fate for fate in outcome.fates if fate.vm == vm.id), None)
@@ -118,12 +118,11 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
             del certain[0]
     clauses = [reason_clause(cluster, reason) for reason in certain[:_MAX_REASONS]]
     is_lost = verdict.value is VerdictValue.NO
-    low_on_memory = _low_on_memory(fate.node, outcome)
     why_parts = (
         doubt,
         tr("It has no network there.") if fate.is_cut_off else "",
         tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
-        low_on_memory,
+        _low_on_memory(fate.node, outcome),
         lost if fate.connections_lost else "",
     )
     title = tr("If {node} fails, the VM restarts on {target} in {span}", node=node, target=target, span=span)
@@ -131,8 +130,7 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         title = tr("The cluster can't sustain a failure of {node}, and the VM may not restart", node=node)
     elif is_lost:
         title = tr("{restart}, but {harm}", restart=title, harm=harm)
-    tone = Rating.WARNING if low_on_memory and verdict.rating is Rating.GOOD else verdict.rating
-    return FailureText(tone, title, " ".join(filter(None, why_parts)))
+    return FailureText(verdict.rating, title, " ".join(filter(None, why_parts)))
 
 
 def _doubt_on_restart(cluster: Cluster, vm: VirtualMachine, verdict: FailureVerdict) -> str:

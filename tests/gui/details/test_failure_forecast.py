@@ -50,15 +50,15 @@ def test_pages_name_the_vm_that_no_node_can_host() -> None:
     assert failure_forecast_of(world.cluster, vms[3], outcome).verdict.endswith("but VM00 stays offline")
 
 
-@pytest.mark.parametrize(("gigabytes", "tone"), [(4, Rating.GOOD), (15, Rating.WARNING)])
-def test_restart_on_a_node_that_is_then_low_on_memory_is_not_green(gigabytes: int, tone: Rating) -> None:
+@pytest.mark.parametrize(("gigabytes", "is_low"), [(4, False), (15, True)])
+def test_restart_on_a_node_that_is_then_low_on_memory_says_so(gigabytes: int, is_low: bool) -> None:
     vms = (small_vm(0, 0, gigabytes=14), small_vm(1, 1, gigabytes=gigabytes))
     world = new_world(small_record(vms, 2, PROFILES["2022"]), 3)
 
     card = failure_forecast_of(world.cluster, vms[0], run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vms[0].owner,))))
 
-    assert card.tone is tone
-    assert ("low on memory" in card.why) is (tone is Rating.WARNING)
+    assert card.tone is Rating.GOOD
+    assert ("low on memory" in card.why) is is_low
 
 
 def test_unaffected_vm_says_what_its_forecast_waits_for_after_a_crash() -> None:
