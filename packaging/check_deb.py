@@ -23,6 +23,7 @@ from pathlib import Path
 from bare_debian import PATH, build, mounted, options
 from virtual_screen import X_SOCKETS, Screen, ScreenError, virtual_screen
 
+_LAB_TITLE = "Two-node test lab"
 _USER = "tester"
 _HOME = f"home/{_USER}"
 _PLACES = ("bin", "etc", "lib", "opt", "root", "sbin", "srv", "usr", _HOME)
@@ -115,7 +116,7 @@ def _migrate_by_menu(chroot: Chroot, screen: Screen, pictures: Path) -> None:
     _step("migrate from the context menu")
     command = chroot.command("exec hvgui article-lab", user=_USER, display=screen.display)
     with screen.program(command) as window:
-        window.wait_for_title("article-lab")
+        window.wait_for_title(_LAB_TITLE)
         window.fill()
         screen.settle()
         screen.picture(pictures / "1-window.png")
@@ -146,7 +147,7 @@ def _open_by_menu_entry(chroot: Chroot, screen: Screen, pictures: Path) -> None:
     lab = "/" + _lab(chroot).relative_to(chroot.root).as_posix()
     command_line = line.removeprefix("Exec=").replace("%f", shlex.quote(lab))
     with screen.program(chroot.command(f"exec {command_line}", user=_USER, display=screen.display)) as window:
-        window.wait_for_title("article-lab")
+        window.wait_for_title(_LAB_TITLE)
         screen.settle()
         screen.picture(pictures / "5-opened.png")
     kinds = chroot.root / "usr/share/applications/mimeinfo.cache"
