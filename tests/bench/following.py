@@ -147,12 +147,23 @@ def measure_source(record: ClusterRecord, seconds: int) -> tuple[PlayedSource, f
     return PlayedSource(cluster.source.origin, messages), spent_seconds
 
 
+def _new_application():
+    """Return a program with its window. The style is set once: replacing it under an earlier window crashes PySide."""
+    from PySide6.QtWidgets import QApplication  # noqa: PLC0415  worker processes import this file too
+
+    from hvgui.gui.shell.application import Application, prepare  # noqa: PLC0415
+
+    application = QApplication.instance()
+    if application is None:
+        application = QApplication(sys.argv[:1])
+        prepare(application)
+    return Application(application)
+
+
 def measure_window(source: PlayedSource, seconds: int, source_seconds: float, folder: Path) -> None:
     """Print the share of a core, and how long the window doesn't respond."""
     from PySide6.QtCore import QEventLoop, QTimer  # noqa: PLC0415  worker processes import this file too
-    from PySide6.QtWidgets import QApplication  # noqa: PLC0415
 
-    from hvgui.gui.shell.application import Application, prepare  # noqa: PLC0415
     from hvgui.gui.shell.opening import Opened  # noqa: PLC0415
 
     def let_pass(span_seconds: float) -> None:
@@ -160,9 +171,7 @@ def measure_window(source: PlayedSource, seconds: int, source_seconds: float, fo
         QTimer.singleShot(round(1000 * span_seconds / _SPEED), loop.quit)
         loop.exec()
 
-    application = QApplication.instance() or QApplication(sys.argv[:1])
-    prepare(application)
-    app = Application(application)
+    app = _new_application()
     session = FollowedSession(source, folder / "window.hvrec")
     try:
         session.start()
@@ -248,14 +257,10 @@ def measure_memory(record: ClusterRecord, days: int, readings_a_day: int, record
 def _open_window(session: FollowedSession, closing: ExitStack) -> Callable[[], object]:
     """Show a session that is stepped by hand, and return what lets the window take a reading."""
     from PySide6.QtCore import QEventLoop, QTimer  # noqa: PLC0415  worker processes import this file too
-    from PySide6.QtWidgets import QApplication  # noqa: PLC0415
 
-    from hvgui.gui.shell.application import Application, prepare  # noqa: PLC0415
     from hvgui.gui.shell.opening import Opened  # noqa: PLC0415
 
-    application = QApplication.instance() or QApplication(sys.argv[:1])
-    prepare(application)
-    app = Application(application)
+    app = _new_application()
     loop = QEventLoop()
     closing.callback(app.close)
     closing.callback(app.window.close)
