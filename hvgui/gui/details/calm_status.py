@@ -89,9 +89,10 @@ class CalmStatus(QObject):
         return _of_object(self._view, ref)
 
     def _on_refresh(self, refresh: Refresh) -> None:
-        if refresh.replaced or refresh.nodes or refresh.vms or refresh.removed_vms or refresh.things:
+        may_change_vm_counts = refresh.vms or refresh.removed_vms or refresh.things
+        if may_change_vm_counts or refresh.nodes or refresh.replaced:
             self._failures = None
-        if refresh.vms or refresh.removed_vms or refresh.things:
+        if may_change_vm_counts:
             self._counted_vms.clear()
 
     def _of_vm(self, vm: VirtualMachine) -> Status:
