@@ -133,13 +133,6 @@ class MetricHistory:
             ]
         return (times, *columns)
 
-    def values(self, row_of_object: int, quantity: int, since_seconds: float, count: int) -> Series:
-        """Return one quantity of `series`, if the `count` of its times is known. That is much of the work."""
-        values = self._tier_since(since_seconds).values(quantity, row_of_object)
-        if len(values) == count:
-            return values
-        return np.concatenate((values, self._tiers[0].ring.values(quantity, row_of_object)[len(values) - count :]))
-
     def table(self, rows_of_objects: NDArray[np.int64], quantity: int, since_seconds: float) -> Series:
         """Return one quantity of several objects at the times that `series` returns: (times, objects)."""
         tier = self._tier_since(since_seconds)

@@ -25,7 +25,18 @@ from PySide6.QtCore import (
     QSize,
     Qt,
 )
-from PySide6.QtGui import QColor, QContextMenuEvent, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap, QStaticText
+from PySide6.QtGui import (
+    QColor,
+    QContextMenuEvent,
+    QDrag,
+    QFont,
+    QFontMetrics,
+    QIcon,
+    QPainter,
+    QPixmap,
+    QStaticText,
+    QTransform,
+)
 from PySide6.QtWidgets import QAbstractItemView, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
 from hvgui.cluster.results.tones import Tone
@@ -42,6 +53,8 @@ _GAP = 6
 _BAR_WIDTH = 64
 _BAR_HEIGHT = 6
 _MAX_CACHED = 16_384
+_PLAIN_TEXT = Qt.TextFormat.PlainText
+_UNTRANSFORMED = QTransform()
 _MANY_CELLS = 1_000
 """Above this number, Qt takes its shortcut for a selection of all rows."""
 
@@ -76,8 +89,28 @@ class Cell(NamedTuple):
     gauge: Gauge | None = None
 
 
+class PaintedRow(NamedTuple):
+    """A row that is to be painted, and where."""
+
+    number: int
+    top: int
+    height: int
+    is_chosen: bool
+
+
+class PaintedColumn(NamedTuple):
+    """A column that is to be painted, and where."""
+
+    number: int
+    left: int
+    width: int
+
+
 class CellModel(Protocol):
-    """A model that returns whole cells."""
+    """A flat model that returns whole cells."""
+
+    def index(self, row: int, column: int, /) -> QModelIndex:
+        """Return the index of a cell."""
 
     def cell(self, index: Index) -> Cell | None:
         """Return the cell, or None if the index is no longer valid."""
@@ -93,7 +126,7 @@ class Lettering:
     """Draws the texts of rows in one font. It caches their layout, which would take most of the time."""
 
     def __init__(self) -> None:
-        self._texts: dict[tuple[str, int, bool], tuple[QStaticText, int]] = {}
+        self._texts: dict[tuple[str, int, bool], tuple[QStaticText, str]] = {}
         self._widths: dict[str, int] = {}
         self._set_font(QFont())
 
@@ -119,27 +152,40 @@ class Lettering:
         """Write one line, shortened if necessary. Names lose their middle, because their ends often differ."""
         left, top, room, height = area
         key = (text, room, is_name)
-        line, width = self._texts.get(key) or self._texts.setdefault(key, self._laid_out(*key))
+        line, shown = self._texts.get(key) or self._texts.setdefault(key, self._laid_out(*key))
         if at_right:
-            left += room - width
+            left += room - self.width(shown)
         painter.drawStaticText(left, top + (height - self._height + 1) // 2, line)
 
-    def _laid_out(self, text: str, room: int, is_name: bool) -> tuple[QStaticText, int]:
+    def _laid_out(self, text: str, room: int, is_name: bool) -> tuple[QStaticText, str]:
         text = " ".join(text.splitlines())
+        line = self._line(text)
+        # Most texts clearly fit, and measuring them would shape their letters a second time.
+        if line.size().width() <= room:
+            return line, text
+        text = self.shortened(text, room, is_name=is_name)
+        return self._line(text), text
+
+    def _line(self, text: str) -> QStaticText:
+        line = QStaticText(text)
+        line.setTextFormat(_PLAIN_TEXT)
+        line.prepare(_UNTRANSFORMED, self.font)
+        return line
+
+    def shortened(self, text: str, room: int, *, is_name: bool) -> str:
+        """Return as much of a line as fits into a width in pixels."""
         if self.width(text) > room:
             text = with_short_marks(text)
-        if self.width(text) > room:
-            mode = Qt.TextElideMode.ElideMiddle if is_name else Qt.TextElideMode.ElideRight
-            if is_name and text[1:3] == ":\\":
-                mode = Qt.TextElideMode.ElideLeft  # paths all begin alike
-            text = self._metrics.elidedText(text, mode, room)
-        line = QStaticText(text)
-        line.setTextFormat(Qt.TextFormat.PlainText)
-        return line, self.width(text)
+        if self.width(text) <= room:
+            return text
+        mode = Qt.TextElideMode.ElideMiddle if is_name else Qt.TextElideMode.ElideRight
+        if is_name and text[1:3] == ":\\":
+            mode = Qt.TextElideMode.ElideLeft  # paths all begin alike
+        return self._metrics.elidedText(text, mode, room)
 
 
 class CellDelegate(QStyledItemDelegate):
-    """Measures and paints the cells of a `CellModel`. The view calls `paint_row` for each row."""
+    """Measures and paints the cells of a `CellModel`. The view calls `paint_rows` for all that it shows."""
 
     margin = 4
     row_padding = 5
@@ -149,11 +195,13 @@ class CellDelegate(QStyledItemDelegate):
         self._model = model
         self.lettering = Lettering()
 
-    def paint_row(self, painter: QPainter, index: Index, areas: list[tuple[int, Area]], *, chosen: bool) -> None:
-        """Paint the cells of a row, given as the number of each column with its area."""
-        row = index.row()
-        for column, area in areas:
-            self.paint_cell(painter, index.sibling(row, column), area, chosen=chosen)
+    def paint_rows(self, painter: QPainter, rows: list[PaintedRow], columns: list[PaintedColumn]) -> None:
+        """Paint the cells of some rows on their background."""
+        for column in columns:
+            for row in rows:
+                index = self._model.index(row.number, column.number)
+                area = (column.left, row.top, column.width, row.height)
+                self.paint_cell(painter, index, area, chosen=row.is_chosen)
 
     def paint_cell(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
         """Paint a cell on its background, without the style options that Qt prepares for `paint`."""

@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from functools import cache
+from functools import cache, lru_cache
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPointF, QRect, QRectF, Qt
-from PySide6.QtGui import QBrush, QPainter, QPen, QPixmap, QPixmapCache, QPolygonF, QTransform
+from PySide6.QtGui import QBrush, QImage, QPainter, QPen, QPolygonF, QTransform
 from PySide6.QtWidgets import QHeaderView, QWidget
+from shiboken6 import VoidPtr
 
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.gui.cards.card_style import LEFT, RIGHT, box, current_style, faded, text_width, write
 from hvgui.gui.style.icons import pixmap
-from hvgui.gui.style.theme import colors
-from hvgui.gui.tables.cells import Area, Cell, CellDelegate, Gauge, Index, ink
+from hvgui.gui.style.theme import Colors, colors
+from hvgui.gui.tables.cells import Area, Cell, CellDelegate, Gauge, PaintedColumn, PaintedRow, ink
 from hvgui.gui.tables.record_table import RecordTable
 
 if TYPE_CHECKING:
@@ -26,6 +27,7 @@ GAUGE_INDENT = 12
 GAUGE_GAP = 6
 MIN_GAUGE_WIDTH = 28
 _BAR_HEIGHT = 6
+_MAX_CACHED_BARS = 1024
 _PROGRESS_WIDTH = 80
 _GRAPH_MARGIN = 4
 _ARROW_SIZE = 12
@@ -50,21 +52,22 @@ class ListDelegate(CellDelegate):
         self.figure_widths: dict[int, int] = {}
         """The room for the figure in each column with gauges. The gauge gets the rest."""
 
-    def paint_row(self, painter: QPainter, index: Index, areas: list[tuple[int, Area]], *, chosen: bool) -> None:
-        records = self._records
-        row = records.row_at(index)
-        record = None if row is None else records.record(row)
-        if record is None:
-            return
-        for number, area in areas:
-            cell = records.columns[number].cell(records.world, record)
-            label_area = area
-            if cell.gauge is not None:
-                figure_width = max(self.figure_widths.get(number, 0), self.lettering.width(cell.text))
-                self._paint_gauge(painter, cell.gauge, cell.tint, area, figure_width)
-            elif cell.per_mille is not None:
-                label_area = self._paint_progress(painter, cell, area)
-            self.paint_label(painter, cell, label_area, chosen=chosen)
+    def paint_rows(self, painter: QPainter, rows: list[PaintedRow], columns: list[PaintedColumn]) -> None:
+        """Paint column by column. The graphs of a column are found together, and like work in a row is quicker."""
+        model = self._records
+        records = [model.record_at(model.index(row.number, 0)) for row in rows]
+        rows = [row for row, record in zip(rows, records, strict=True) if record is not None]
+        records = [record for record in records if record is not None]
+        for number, left, width in columns:
+            column = model.columns[number]
+            cells = [column.cell(model.world, record) for record in records]
+            areas = [(left, row.top, width, row.height) for row in rows]
+            if column.gauge is not None:
+                self._paint_gauges(painter, cells, areas, self.figure_widths.get(number, 0))
+            for row, cell, area in zip(rows, cells, areas, strict=True):
+                has_progress = cell.per_mille is not None and cell.gauge is None
+                label_area = self._paint_progress(painter, cell, area) if has_progress else area
+                self.paint_label(painter, cell, label_area, chosen=row.is_chosen)
 
     def _paint_progress(self, painter: QPainter, cell: Cell, area: Area) -> Area:
         """Paint a bar after the text, and return what it leaves for the text."""
@@ -75,27 +78,34 @@ class ListDelegate(CellDelegate):
         paint_bar(painter, (bar_left, top, bar_width, height), (cell.per_mille or 0) / 1000, Ink.ACCENT)
         return left, top, width - bar_width - GAUGE_GAP + 1, height
 
-    def _paint_gauge(self, painter: QPainter, gauge: Gauge, tint: Tone | None, area: Area, figure_width: int) -> None:
-        left, top, width, height = area
-        width -= 2 * MARGIN + GAUGE_INDENT + GAUGE_GAP + figure_width
-        if width < MIN_GAUGE_WIDTH // 2:
-            return
-        area = (left + MARGIN + GAUGE_INDENT, top, width, height)
-        runs = self._trends.runs(gauge.metrics, gauge.row) if gauge.metrics else []
-        whole = gauge.whole
-        if not gauge.has_limit:
-            peaks = [max(values) for _, values in runs]
-            whole = _HEADROOM * max([whole, *peaks])
-        whole = whole or 1.0
-        if runs:
-            paint_graph(painter, area, runs, whole, tint or Ink.ACCENT)
-        else:
-            paint_bar(painter, area, gauge.amount / whole, tint or Ink.ACCENT)
+    def _paint_gauges(self, painter: QPainter, cells: list[Cell], areas: list[Area], figure_width: int) -> None:
+        """Paint the bars or graphs of a column, in the room that its figures leave."""
+        lines = self._trends.lines([cell.gauge for cell in cells])
+        for cell, runs, (left, top, width, height) in zip(cells, lines, areas, strict=True):
+            if cell.gauge is None:
+                continue
+            own_figure_width = max(figure_width, self.lettering.width(cell.text))
+            room = width - 2 * MARGIN - GAUGE_INDENT - GAUGE_GAP - own_figure_width
+            if room >= MIN_GAUGE_WIDTH // 2:
+                area = (left + MARGIN + GAUGE_INDENT, top, room, height)
+                _paint_gauge(painter, area, cell.gauge, runs, cell.tint or Ink.ACCENT)
 
 
-def _bar_picture(width: int, filled_width: int, color: str, ratio: float) -> QPixmap:
-    scheme = colors()
-    picture = QPixmap(round(width * ratio), round(_BAR_HEIGHT * ratio))
+def _paint_gauge(painter: QPainter, area: Area, gauge: Gauge, runs: list[Run], tone: Tone) -> None:
+    whole = gauge.whole
+    if not gauge.has_limit:
+        peaks = [float(run[:, 1].max()) for run in runs]
+        whole = _HEADROOM * max([whole, *peaks])
+    whole = whole or 1.0
+    if runs:
+        paint_graph(painter, area, runs, whole, tone)
+    else:
+        paint_bar(painter, area, gauge.amount / whole, tone)
+
+
+@lru_cache(maxsize=_MAX_CACHED_BARS)
+def _bar_picture(width: int, filled_width: int, tone: Tone, scheme: Colors, ratio: float) -> QImage:
+    picture = QImage(round(width * ratio), round(_BAR_HEIGHT * ratio), QImage.Format.Format_ARGB32_Premultiplied)
     picture.setDevicePixelRatio(ratio)
     picture.fill(Qt.GlobalColor.transparent)
     radius = _BAR_HEIGHT / 2
@@ -107,22 +117,16 @@ def _bar_picture(width: int, filled_width: int, color: str, ratio: float) -> QPi
         else:
             box(painter, track, radius, faded(ink(scheme.muted), 0.26))  # It also shows on a selected row.
         if filled_width:
-            box(painter, QRectF(0, 0, filled_width, _BAR_HEIGHT), radius, color)
+            box(painter, QRectF(0, 0, filled_width, _BAR_HEIGHT), radius, scheme.of(tone))
     return picture
 
 
 def paint_bar(painter: QPainter, area: Area, share: float, tone: Tone) -> None:
     """Paint a bar in the middle of an area, and fill a share of it. Its round ends are slow, so it's cached."""
     left, top, width, height = area
-    scheme = colors()
     filled_width = max(_BAR_HEIGHT // 2, round(width * min(1.0, share))) if share > 0 else 0
-    parts = (width, filled_width, scheme.of(tone), painter.device().devicePixelRatio())
-    key = f"bar {scheme.name} {parts}"
-    picture = QPixmap()
-    if not QPixmapCache.find(key, picture):
-        picture = _bar_picture(*parts)
-        QPixmapCache.insert(key, picture)
-    painter.drawPixmap(left, top + (height - _BAR_HEIGHT) // 2, picture)
+    picture = _bar_picture(width, filled_width, tone, colors(), painter.device().devicePixelRatio())
+    painter.drawImage(left, top + (height - _BAR_HEIGHT) // 2, picture)
 
 
 def paint_graph(painter: QPainter, area: Area, runs: list[Run], whole: float, tone: Tone) -> None:
@@ -133,17 +137,26 @@ def paint_graph(painter: QPainter, area: Area, runs: list[Run], whole: float, to
     to_pixels = QTransform(width, 0, 0, -scale, left, bottom)
     pen, brush = _graph_inks(colors().of(tone))
     painter.setBrush(brush)
-    for places, values in runs:
-        line = to_pixels.map(QPolygonF(list(map(QPointF, places, values))))
+    for run in runs:
+        line = to_pixels.map(_polygon_of(run))
         # Only the line is smoothed, and it's one pixel wide. Anything else takes Qt several times as long.
         painter.setRenderHint(_SMOOTH, True)
         painter.setPen(pen)
         painter.drawPolyline(line)
         painter.setRenderHint(_SMOOTH, False)
-        line.append(QPointF(left + places[-1] * width, bottom + 1))
-        line.append(QPointF(left + places[0] * width, bottom + 1))
+        line.append(QPointF(left + run.item(-1, 0) * width, bottom + 1))
+        line.append(QPointF(left + run.item(0, 0) * width, bottom + 1))
         painter.setPen(_NO_PEN)
         painter.drawPolygon(line)
+
+
+def _polygon_of(run: Run) -> QPolygonF:
+    """Copy the points as bytes: both are pairs of doubles. Creating each point would take as long as painting them."""
+    polygon = QPolygonF()
+    polygon.resize(len(run))
+    memory = memoryview(VoidPtr(polygon.data(), run.nbytes, True))  # type: ignore[arg-type, call-arg]  # wrong stub
+    memory[:] = run.tobytes()
+    return polygon
 
 
 @cache

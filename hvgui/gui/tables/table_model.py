@@ -159,6 +159,11 @@ class TableModel(QStandardItemModel):
         number = index.row()
         return self._rows[number] if 0 <= number < len(self._rows) else None
 
+    def record_at(self, index: Index) -> Any:
+        """Return a row's record, or None if the index is invalid or the record no longer exists."""
+        row = self.row_at(index)
+        return None if row is None else self.record(row)
+
     def row_of(self, key: Hashable) -> int | None:
         """Return the position of the row with this key, or None if it is hidden."""
         if self._positions is None:
@@ -265,13 +270,12 @@ class TableModel(QStandardItemModel):
             return cell.icon
         tip = self.columns[index.column()].tip
         if role != _DISPLAY and tip is not None:
-            return tip(self.world, self.record(self.row_at(index)))
+            return tip(self.world, self.record_at(index))
         return None if role == _DESCRIPTION else cell.text
 
     def cell(self, index: Index) -> Cell | None:
         """Return the cell at an index, or None if there is no such row."""
-        row = self.row_at(index)
-        record = None if row is None else self.record(row)
+        record = self.record_at(index)
         if record is None:
             return None
         return self.columns[index.column()].cell(self.world, record)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator, Sequence
-from operator import itemgetter
+from operator import attrgetter
 from typing import Any
 
 from PySide6.QtCore import QEvent, QItemSelection, QItemSelectionModel, QModelIndex, QPoint, QRect, Qt, Signal
@@ -35,6 +35,8 @@ from hvgui.gui.tables.cells import (
     CellDelegate,
     Index,
     LargeSelection,
+    PaintedColumn,
+    PaintedRow,
     drag_many,
     ink,
     menu_position,
@@ -90,8 +92,8 @@ class TableView(QTreeView):
         """By how many pixels each column is narrower, in favor of the one that takes the rest."""
         self._prepare_header()
         self._cells = self._new_delegate()
-        self._painted: list[tuple[int, int, int]] = []
-        """The columns that `drawRow` paints."""
+        self._painted_rows: list[PaintedRow] = []
+        """The rows that Qt has asked for during the present painting."""
         self.setItemDelegate(self._cells)
         self.copy_action = QAction(tr("Copy"), self)
         self.copy_action.setShortcut(QKeySequence(QKeySequence.StandardKey.Copy))
@@ -212,8 +214,9 @@ class TableView(QTreeView):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the rows, or the text for an empty table."""
-        self._painted = self._columns_in(event.rect())
+        self._painted_rows = []
         super().paintEvent(event)
+        self._paint_rows(self._painted_rows, self._columns_in(event.rect()))
         paint_focus_line(self)
         if self._model.rowCount() == 0:
             painter = QPainter(self.viewport())
@@ -221,18 +224,25 @@ class TableView(QTreeView):
             painter.drawText(self.viewport().rect().adjusted(20, 20, -20, -20), _EMPTY_TEXT_FLAGS, self._model.nothing)
 
     def drawRow(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
-        """Paint all cells of a row in one call. Qt would consult the style sheet and call Python for each."""
-        row = index.row()
-        top = option.rect.top()
-        height = option.rect.height()
-        chosen = self.selectionModel().isSelected(index)
-        if self._painted and (chosen or (row % 2 and self.alternatingRowColors())):
-            start = self._painted[0][1]
-            end = self._painted[-1][1] + self._painted[-1][2]
-            background = ink(colors().selected) if chosen else option.palette.alternateBase()
-            painter.fillRect(QRect(start, top, end - start, height), background)
-        areas = [(column, (left, top, width, height)) for column, left, width in self._painted]
-        self._cells.paint_row(painter, index, areas, chosen=chosen)
+        """Only note the row. Qt would consult the style sheet and call Python for each cell."""
+        area = option.rect
+        is_chosen = self.selectionModel().isSelected(index)
+        self._painted_rows.append(PaintedRow(index.row(), area.top(), area.height(), is_chosen))
+
+    def _paint_rows(self, rows: list[PaintedRow], columns: list[PaintedColumn]) -> None:
+        if not rows or not columns:
+            return
+        left = columns[0].left
+        width = columns[-1].left + columns[-1].width - left
+        has_stripes = self.alternatingRowColors()
+        self._cells.lettering.use_font(self.font())
+        with QPainter(self.viewport()) as painter:
+            for row in rows:
+                if row.is_chosen:
+                    painter.fillRect(left, row.top, width, row.height, ink(colors().selected))
+                elif has_stripes and row.number % 2:
+                    painter.fillRect(left, row.top, width, row.height, self.palette().alternateBase())
+            self._cells.paint_rows(painter, rows, columns)
 
     def dataChanged(self, first: Index, last: Index, roles: Sequence[int] = ()) -> None:
         """Only repaint the rows. Qt would measure their cells, which is left to it for screen readers."""
@@ -243,17 +253,16 @@ class TableView(QTreeView):
             bottom = self.visualRect(last.sibling(last.row(), 0))
             self.viewport().update(QRect(0, top.top(), self.viewport().width(), bottom.bottom() + 1 - top.top()))
 
-    def _columns_in(self, area: QRect) -> list[tuple[int, int, int]]:
-        """Return number, position and width of the columns in an area, from the left."""
+    def _columns_in(self, area: QRect) -> list[PaintedColumn]:
+        """Return the columns in an area, from the left."""
         numbers = [number for number in range(len(self._model.columns)) if not self.isColumnHidden(number)]
-        self._cells.lettering.use_font(self.font())
         columns = []
         for number in numbers:
             left = self.columnViewportPosition(number)
             width = self.columnWidth(number)
             if area.left() - width < left <= area.right():
-                columns.append((number, left, width))
-        return sorted(columns, key=itemgetter(1))
+                columns.append(PaintedColumn(number, left, width))
+        return sorted(columns, key=attrgetter("left"))
 
     def _emit_chosen(self) -> None:
         rows = self.chosen_rows()

@@ -5,7 +5,8 @@ They come from the measurements in memory. Reading the lab file for each row wou
 
 from __future__ import annotations
 
-import math
+from collections import defaultdict
+from collections.abc import Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
@@ -16,6 +17,7 @@ from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.metric_history import MetricHistory, StoredMetrics
 from hvgui.gui.graphs.ring_buffers import Series, gap_moments
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.tables.cells import Gauge
 
 SPAN_SECONDS = 600.0
 _MIN_SAMPLES = 3
@@ -25,18 +27,17 @@ _STEPS_SECONDS = (1, 2, 5, 10, 20, 30)
 _MAX_POINTS = 24
 _STORED_IN = {name: stored for stored in StoredMetrics for name in stored.value}
 
-Run = tuple[list[float], list[float]]
-"""A part of a line without a gap: its places from 0 to 1, and its values."""
+Run = NDArray[np.float64]
+"""A part of a line without a gap. Each of its rows is a point: the place from 0 to 1, and the value."""
 
 
 class _TimeAxis(NamedTuple):
     """Which samples make each point. All rows of a list have the same."""
 
-    sample_count: int
     samples: slice
     starts: NDArray[np.intp]
     counts: NDArray[np.intp]
-    places: list[float]
+    places: Series
     after_gaps: frozenset[int]
     """The points that aren't connected to the one before."""
 
@@ -49,22 +50,35 @@ class Trends:
         self._bridge = bridge
         self._axes: dict[StoredMetrics, tuple[object, _TimeAxis | None]] = {}
 
-    def runs(self, metrics: tuple[str, ...], row: int) -> list[Run]:
-        """Return the line of the sum of some columns of the samples, for one object. Empty if too little is known."""
+    def lines(self, gauges: Sequence[Gauge | None]) -> list[list[Run]]:
+        """Return the line of each gauge, which is empty if too little is known. Many take hardly longer than one."""
+        rows_by_metrics: dict[tuple[str, ...], list[int]] = defaultdict(list)
+        for gauge in gauges:
+            if gauge is not None and gauge.metrics:
+                rows_by_metrics[gauge.metrics].append(gauge.row)
+        found = {metrics: self._lines_by_row(metrics, rows) for metrics, rows in rows_by_metrics.items()}
+        return [found[gauge.metrics].get(gauge.row, []) if gauge and gauge.metrics else [] for gauge in gauges]
+
+    def _lines_by_row(self, metrics: tuple[str, ...], rows: list[int]) -> dict[int, list[Run]]:
+        """Return the lines of the sum of some columns of the samples."""
         stored = _STORED_IN[metrics[0]]
         history = self._history.rings[stored]
         now_seconds = self._history.now_seconds
         axis = self._axis(stored, history, now_seconds)
-        if axis is None or row >= history.objects:
-            return []
+        rows = [row for row in rows if row < history.objects]
+        if axis is None or not rows:
+            return {}
         since_seconds = now_seconds - SPAN_SECONDS
-        values, *others = (
-            history.values(row, stored.value.index(name), since_seconds, axis.sample_count) for name in metrics
-        )
+        values, *others = (history.table(np.array(rows), stored.value.index(name), since_seconds) for name in metrics)
         for other in others:
             values = values + other
-        means = np.add.reduceat(values[axis.samples], axis.starts) / axis.counts
-        return _without_gaps(axis, means)
+        means = np.add.reduceat(values[axis.samples], axis.starts).T / axis.counts
+        points = np.empty((*means.shape, 2))
+        points[:, :, 0] = axis.places
+        points[:, :, 1] = means
+        if axis.after_gaps or np.isnan(means).any():
+            return {row: _without_gaps(line, axis.after_gaps) for row, line in zip(rows, points, strict=True)}
+        return {row: [line] for row, line in zip(rows, points, strict=True)}
 
     def _axis(self, stored: StoredMetrics, history: MetricHistory, now_seconds: float) -> _TimeAxis | None:
         made_from = (history, history.latest_seconds, now_seconds)
@@ -92,14 +106,11 @@ def _time_axis(all_times: Series, now_seconds: float, *, has_gaps: bool) -> _Tim
     moments = times[starts]
     places = (moments - moments[0]) / (moments[-1] - moments[0])
     after_gaps = np.searchsorted(moments, gap_moments(times)).tolist() if has_gaps else ()
-    return _TimeAxis(len(all_times), slice(first, end), starts, counts, places.tolist(), frozenset(after_gaps))
+    return _TimeAxis(slice(first, end), starts, counts, places, frozenset(after_gaps))
 
 
-def _without_gaps(axis: _TimeAxis, means: Series) -> list[Run]:
+def _without_gaps(line: Run, after_gaps: frozenset[int]) -> list[Run]:
     """Split a line where nothing was measured."""
-    values = means.tolist()
-    if not axis.after_gaps and not math.isnan(sum(values)):
-        return [(axis.places, values)]
-    unknown = np.flatnonzero(np.isnan(means))
-    cuts = sorted({0, len(values), *axis.after_gaps, *unknown.tolist(), *(unknown + 1).tolist()})
-    return [(axis.places[start:end], values[start:end]) for start, end in pairwise(cuts) if end - start > 1]
+    unknown = np.flatnonzero(np.isnan(line[:, 1]))
+    cuts = sorted({0, len(line), *after_gaps, *unknown.tolist(), *(unknown + 1).tolist()})
+    return [line[start:end] for start, end in pairwise(cuts) if end - start > 1]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import string
 from functools import partial
 
 import numpy as np
@@ -10,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
-from PySide6.QtGui import QStandardItemModel
+from PySide6.QtGui import QImage, QPainter, QStandardItemModel
 from PySide6.QtWidgets import QHeaderView
 
 from hvgui.cluster.records.nodes import NodeState
@@ -29,6 +30,7 @@ from hvgui.gui.model import vm_counts
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.settings import remember
 from hvgui.gui.tables import disk_growth, list_cells
+from hvgui.gui.tables.cells import Gauge, Lettering
 from hvgui.gui.tables.column_widths import WidthClaim, shared_widths
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.object_list import ObjectList
@@ -133,14 +135,47 @@ def test_a_title_moves_over_its_gauges_with_the_first_loads(new_list, measure):
 def test_graph_has_the_last_ten_minutes_and_no_line_where_nothing_was_measured(office_bridge, measure):
     trends = Trends(office_bridge)
     measure(range(1, 900, 2), lambda second: 0.9 if second < 290 else 0.2)
-    ((places, values),) = trends.runs(("vm_cpu_share",), 3)
+    known, unknown = (Gauge(0.0, 1.0, ("vm_cpu_share",), row) for row in (3, 25))
+    ((run,),) = trends.lines([known])
+    places, values = run.T
     assert (places[0], places[-1]) == (0, 1)
     assert values == pytest.approx([0.2] * len(values))
     measure(range(901, 1100, 2), lambda second: np.nan if second < 1000 else 0.6)
-    (before, _), (after, values) = trends.runs(("vm_cpu_share",), 3)
-    assert after[0] - before[-1] == pytest.approx(0.2, abs=0.06)
-    assert values == pytest.approx([0.6] * len(values))
-    assert trends.runs(("vm_cpu_share",), 25) == []
+    (before, after), *others = trends.lines([known, unknown, None, Gauge(0.5)])
+    assert after[0, 0] - before[-1, 0] == pytest.approx(0.2, abs=0.06)
+    assert after[:, 1] == pytest.approx([0.6] * len(after))
+    assert others == [[], [], []]
+
+
+def test_each_row_is_painted_with_the_graph_of_its_own_vm(new_list, office_facts, measure, monkeypatch):
+    shares = np.linspace(0.02, 0.8, 25)
+    measure(range(1, 30), lambda _second: shares)
+    view = new_list()
+    view.sort_by(0)
+    graphs = _count_calls(monkeypatch, list_cells, "paint_graph")
+    view.grab()
+    assert len(graphs) > 2
+    for _, (left, top, _, _), (run,), *_ in graphs:
+        vm = view.model().row_at(view.indexAt(QPoint(left, top))).vm
+        assert run[:, 1] == pytest.approx(shares[vm])
+
+
+def test_graph_fills_the_area_below_its_points(qtbot):
+    picture = QImage(100, 108, QImage.Format.Format_ARGB32_Premultiplied)
+    picture.fill(0)
+    run = np.array([(0.0, 2.0), (0.4, 2.0), (0.6, 8.0), (1.0, 8.0)])
+    with QPainter(picture) as painter:
+        list_cells.paint_graph(painter, (0, 0, 100, 108), [run], 10.0, Ink.ACCENT)
+    heights = [sum(picture.pixelColor(x, y).alpha() > 0 for y in range(108)) for x in (10, 30, 70, 90)]
+    assert heights == pytest.approx([21, 21, 81, 81], abs=1)
+
+
+@given(st.text(string.ascii_letters + string.digits + " %/", min_size=1, max_size=20), st.integers(-4, 4))
+def test_a_text_is_shortened_only_if_its_measured_width_lacks_room(qapp, text, spare_pixels):
+    lettering = Lettering()
+    room = lettering.width(text) + spare_pixels
+    _, shown = lettering._laid_out(text, room, is_name=False)
+    assert shown == lettering.shortened(text, room, is_name=False)
 
 
 def test_only_trouble_has_color(office_facts, measure, change):
@@ -264,7 +299,7 @@ def test_graph_of_a_large_cluster_joins_averages_and_the_latest_samples():
         history.add(second, [np.full(FEW_OBJECTS + 1, float(second))])
     times, expected = history.series(7, (0,), 0)
     assert (times[0], times[-1]) == (5, 404)
-    assert history.values(7, 0, 0, len(times)).tolist() == expected.tolist()
+    assert history.table(np.array([7]), 0, 0)[:, 0].tolist() == expected.tolist()
 
 
 def test_growth_of_a_volume_follows_its_disks_without_counting_for_each_paint(office_facts, change, monkeypatch):

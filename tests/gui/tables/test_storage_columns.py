@@ -21,5 +21,5 @@ def test_a_lost_shared_disk_is_called_detached() -> None:
 
 def test_a_path_that_is_too_long_keeps_its_last_folder(qtbot: QtBot) -> None:
     lettering = Lettering()
-    line, _ = lettering._laid_out("C:\\ClusterStorage\\Databases", lettering.width("…ge\\Databases"), is_name=True)
-    assert line.text().endswith("\\Databases")
+    shown = lettering.shortened("C:\\ClusterStorage\\Databases", lettering.width("…ge\\Databases"), is_name=True)
+    assert shown.endswith("\\Databases")
