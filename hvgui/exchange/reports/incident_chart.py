@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
@@ -68,6 +69,9 @@ _INSET = 2.0
 _PADDING = 6.0
 _INDENT = 14.0
 _MIN_BAR_WIDTH = 3.0
+_BAR_LINES = 1.55
+_MAX_BAR_LINES = 3.0
+_ROW_GAP = 6
 _MIN_LENGTH_NS = 20 * NANOSECONDS
 _TICK_SECONDS = (5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200)
 _SHARE_BEFORE = 0.07
@@ -86,6 +90,8 @@ class ChartRoom(NamedTuple):
     measure: Measure
     line_height: float
     can_unfold: bool = False
+    min_height: float = 0.0
+    """A chart with few rows reaches it with taller ones."""
 
 
 class IncidentChart(NamedTuple):
@@ -143,7 +149,18 @@ def incident_chart(
     account: IncidentAccount, rows: Sequence[IncidentRow], now_ns: int, clock: IncidentClock, room: ChartRoom
 ) -> IncidentChart:
     """Lay out at least one row. After `now_ns`, only forecasts are drawn."""
-    return _IncidentDrawing(account, rows, now_ns, clock, room).chart()
+    chart = _IncidentDrawing(account, rows, now_ns, clock, room).chart()
+    # The members of an unfolded row don't count, so that the row stays under the pointer.
+    member_count = sum(row.is_member for row in rows)
+    lacking = room.min_height - (chart.height - member_count * _row_height(room))
+    if lacking <= 0:
+        return chart
+    row_gain = math.ceil(lacking / (len(rows) - member_count))
+    return _IncidentDrawing(account, rows, now_ns, clock, room).chart(row_gain)
+
+
+def _row_height(room: ChartRoom) -> int:
+    return round(_BAR_LINES * room.line_height) + _ROW_GAP
 
 
 def _state_label(row: IncidentRow, span: StateSpan) -> str:
@@ -191,16 +208,15 @@ class _IncidentDrawing(MarkDrawing):
         self._clock = clock
         self._room = room
         self._is_growing = is_growing(account) or any(row.is_foreseen for row in rows)
-        self._bar_height = round(1.55 * room.line_height)
         self._legend: dict[str, _Bar] = {}
         self._captioned: set[str] = set()
         self._y = 0.0
         self._scale = self._time_scale()
 
-    def chart(self) -> IncidentChart:
+    def chart(self, row_gain: int = 0) -> IncidentChart:
         ticks = self._add_axis()
         top = self._y
-        spots = tuple(self._add_row(row) for row in self._rows)
+        spots = tuple(self._add_row(row, 0 if row.is_member else row_gain) for row in self._rows)
         grid = ChartPath(self._verticals(ticks, top, self._y + 3), Ink.BORDER)
         if self._is_growing:
             present = self._verticals([self._scale.x(self._now_ns)], top, self._y + 3)
@@ -265,8 +281,10 @@ class _IncidentDrawing(MarkDrawing):
 
     # Rows
 
-    def _add_row(self, row: IncidentRow) -> tuple[ChartSpot, ...]:
-        row_box = ChartBox(0, self._y, self._room.width, self._bar_height + 6)
+    def _add_row(self, row: IncidentRow, gain: int) -> tuple[ChartSpot, ...]:
+        row_box = ChartBox(0, self._y, self._room.width, _row_height(self._room) + gain)
+        bar_height = min(round(_BAR_LINES * self._line) + gain // 2, round(_MAX_BAR_LINES * self._line))
+        bar_top = row_box.y + (row_box.height - bar_height) // 2
         middle = row_box.y + row_box.height / 2
         self._y += row_box.height
         self._add_title(row, middle)
@@ -275,7 +293,7 @@ class _IncidentDrawing(MarkDrawing):
         for bar in sorted(self._bars_of(row), key=lambda bar: bar.span is not None):
             left = round(self._scale.x(bar.began_ns))
             width = max(_MIN_BAR_WIDTH, round(self._scale.x(bar.ended_ns)) - left - 1)
-            box = ChartBox(left, row_box.y + 3, width, self._bar_height)
+            box = ChartBox(left, bar_top, width, bar_height)
             self._add_bar(bar, box, self._caption(row, bar, width))
             if bar.span is not None:
                 text = self._span_text(row, bar.span, is_forecast=bar.is_forecast)

@@ -26,12 +26,13 @@ _MIN_WIDTH = 280
 class IncidentChartView(SpotChart):
     """The chart of an incident.
 
-    Its height follows from its rows, and it's hidden without any. Opening a row emits its VM or node.
+    Its height follows from its rows and `min_height`, and it's hidden without any. Opening a row emits its VM or node.
     """
 
-    def __init__(self, parent: QWidget) -> None:
+    def __init__(self, parent: QWidget, min_height: int = 0) -> None:
         super().__init__("incident chart", tr("Course of the incident"), parent)
         self.setMinimumWidth(_MIN_WIDTH)
+        self._min_height = min_height
         self.rows: list[IncidentRow] = []
         self.chart: IncidentChart | None = None
         self._account: IncidentAccount | None = None
@@ -142,7 +143,9 @@ class IncidentChartView(SpotChart):
     def lay_out(self) -> None:
         self.chart = None
         if self.rows and self._account is not None and self._clock is not None:
-            room = ChartRoom(self.width(), measure_in(self.font()), self.fontMetrics().height(), can_unfold=True)
+            line_height = self.fontMetrics().height()
+            measure = measure_in(self.font())
+            room = ChartRoom(self.width(), measure, line_height, can_unfold=True, min_height=self._min_height)
             self.chart = incident_chart(self._account, self.rows, self._now_ns, self._clock, room)
             self.setFixedHeight(round(self.chart.height))
         if self.current not in self.items():

@@ -78,6 +78,7 @@ class MessageBanner(QFrame):
         super().__init__(parent)
         self._steady_lines = 0
         self._is_running = False
+        self._drawing = ""
         self._tone: Tone = Rating.UNKNOWN
         self._arranged_for: tuple[object, ...] = ()
         self._apply_remedy: Callable[[], object] | None = None
@@ -96,8 +97,9 @@ class MessageBanner(QFrame):
 
     # What it shows
 
-    def show_brief(self, brief: Brief) -> None:
-        """Show the sentence, the outcome and the figures of an answer."""
+    def show_brief(self, brief: Brief, *, drawing: str = "") -> None:
+        """Show the sentence, the outcome and the figures of an answer. `drawing` replaces the icon of its rating."""
+        self._drawing = drawing
         headline, quiet_line = brief.sentence, brief.outcome
         if self._steady_lines:
             headline, quiet_line = brief.headline_and_quiet_line
@@ -106,11 +108,12 @@ class MessageBanner(QFrame):
         self.outcome.setText(quiet_line)
         self.outcome.setVisible(bool(quiet_line))
         self.figure_row.show_figures(brief.figures, is_muted=brief.rating is Rating.UNKNOWN)
-        self._show_tone(brief.rating, is_answer=bool(brief.details or brief.figures))
+        self._show_tone(brief.rating, is_answer=bool(brief.details or brief.figures or drawing))
         self._arrange()
 
     def show_message(self, text: str, tone: Tone = Rating.UNKNOWN) -> None:
         """Show only a sentence. A muted one says that hvgui is waiting for a result."""
+        self._drawing = ""
         self.words.setText(text)
         self._show_tone(tone, is_answer=False)
         self._arrange()
@@ -130,7 +133,7 @@ class MessageBanner(QFrame):
         self._show_sign()
 
     def _show_sign(self) -> None:
-        drawing = ""
+        drawing = self._drawing
         if self._tone is Rating.UNKNOWN and not self.property("unknown"):
             drawing = "hourglass"
         elif self._tone is Rating.IN_PROGRESS and self._is_running:

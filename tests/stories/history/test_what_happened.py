@@ -32,8 +32,9 @@ from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.lab.incidents.from_logs import account as log_account
 from hvgui.requests.nodes.failures import CrashNode
 from made_up_incidents import crash, evening, logged, night_of, restarted, span
+from page_checks import MIN_PICTURE_PIXELS
 from site_labs import NORTH, stored, two_sites
-from user_actions import label_text, press, run_command, select_object, visible_widget
+from user_actions import press, run_command, select_object, visible_widget
 from written_logs import WrittenLogs
 
 EVENTS = Ref(Kind.EVENTS)
@@ -75,7 +76,8 @@ class Morning:
 
     @property
     def sentence(self) -> str:
-        return label_text(self.panes.details, "incident sentence")
+        answer = self.panes.details.happened.contents.detail.answer
+        return f"{answer.words.text()}. {answer.outcome.text()}"
 
     def lines(self, name: str) -> list[str]:
         return [label.text() for label in self.panes.details.findChildren(QLabel, name) if label.isVisible()]
@@ -115,8 +117,11 @@ def test_failure_in_a_lab_grows_as_forecast_and_is_listed_on_its_vms(qtbot: QtBo
     assert morning.panes.activity.is_folded
 
     assert result.title == "VM00 and 1 more"
+    assert chart.height() >= MIN_PICTURE_PIXELS
+    folded_place = chart.place_of((1, 0))
     for key in (Qt.Key.Key_Down, Qt.Key.Key_Down, Qt.Key.Key_Return, Qt.Key.Key_Down):
         qtbot.keyClick(chart, key)
+    assert chart.place_of((1, 0)).top() == folded_place.top()
     member = chart.rows[2]
     qtbot.keyClick(chart, Qt.Key.Key_Return)
     qtbot.waitUntil(lambda: morning.panes.details.ref == vm_ref(0))
@@ -177,7 +182,7 @@ def test_quiet_night_is_one_sentence_and_older_incidents_stay_reachable(
     morning.panes.details.open_tab("events")
     morning.hear(monkeypatch, replace(night, ended_ns=DAY_NS))
     page = morning.visit()
-    assert morning.sentence == "There is no failure in the polls and Windows' logs since 08:00:00."
+    assert morning.sentence == "No failure found. There is no failure in the polls and Windows' logs since 08:00:00."
     assert not page.detail.chart.isVisible()
 
     select_object(morning.app, Ref(Kind.NODES))

@@ -130,7 +130,7 @@ def test_repeats_are_one_entry_and_no_moment_seems_to_lie_ahead(app: Application
     ]
     assert label_text(app.window, "clock") == "Lab time 00:00:00"
     assert texts[1].line.startswith("03:12, 4 h before the lab began.")
-    assert label_text(page, "incident sentence").startswith("LARK-HV3 crashed at 03:12 on Thu 22 Oct.")
+    assert label_text(page, "incident sentence") == "LARK-HV3 crashed at 03:12 on Thu 22 Oct"
     assert "before this lab began" in label_text(page, "earlier than the lab")
     assert not page.detail.go_to.isVisible()
     page.select(panes.cluster_view.what_happened().outages[5].key)

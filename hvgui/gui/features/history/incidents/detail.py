@@ -1,4 +1,4 @@
-"""The right side of What happened: the sentence, the chart, what would have helped, and the evidence."""
+"""The right side of What happened: the answer, the chart, what would have helped, and the evidence."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Signal
 from PySide6.QtGui import QHideEvent
-from PySide6.QtWidgets import QFrame, QWidget
+from PySide6.QtWidgets import QSizePolicy, QWidget
 
+from hvgui.cluster.results.brief import Brief, sentences_of
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.exchange.reports.incident_chart import drawn_until_ns, is_growing
-from hvgui.gui.cards.panels import TOP, Panel
+from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
-from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectable_label
+from hvgui.gui.features.history.incidents.evidence import EvidenceList
 from hvgui.gui.features.history.incidents.moments import clock_of_incident, happened_so_far, reading_remark
 from hvgui.gui.features.history.replay_panel import ReplayPanel
 from hvgui.gui.graphs.incident_chart import IncidentChartView
@@ -22,31 +22,32 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.recovery_query import RecoveryQuery
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
-from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, enable_unless, hbox, push_button, spring, vbox
-from hvgui.gui.widgets.icon_widgets import ToneIcon
+from hvgui.gui.widgets.controls import (
+    ScrollArea,
+    WrappedLabel,
+    enable_unless,
+    hbox,
+    push_button,
+    selectable,
+    spring,
+    vbox,
+)
+from hvgui.gui.widgets.message_banner import MessageBanner
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
 
 _MARGIN = 11
+_MIN_CHART_HEIGHT = 200
 
 
-class _IncidentAnswer(QFrame):
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setObjectName("incident answer")
-        self.setProperty("role", "object band")
-        self._icon = ToneIcon(self)
-        self._sentence = selectable_label(self, "incident sentence")
-        self.setLayout(hbox((self._icon, 0, TOP), (self._sentence, 1), margins=(8, 7, 8, 7), spacing=8))
-
-    def show_texts(self, texts: EntryTexts) -> None:
-        self.setProperty("unknown", texts.tone is Rating.UNKNOWN)
-        set_tone(self, texts.tone)
-        self._icon.show_tone(texts.tone, texts.icon)
-        self._sentence.setText(texts.sentence)
+def _brief_of(entry: HappenedEntry, texts: EntryTexts) -> Brief:
+    """Return the answer. An incident's first sentence already is its title, with the time."""
+    if entry.account is None:
+        return Brief(texts.title, texts.tone, outcome=texts.sentence)
+    headline, *rest = sentences_of(texts.sentence)
+    return Brief(headline.removesuffix("."), texts.tone, outcome=" ".join(rest))
 
 
 class IncidentDetail(Panel):
@@ -62,16 +63,19 @@ class IncidentDetail(Panel):
         self.account: IncidentAccount | None = None
         self._area = ScrollArea(self)
         content = QWidget(self._area.viewport())
-        self._answer = _IncidentAnswer(content)
-        self.chart = IncidentChartView(content)
+        self.answer = MessageBanner(content, "incident sentence")
+        # It can be copied into a ticket, and a long path in it doesn't widen the page.
+        selectable(self.answer.outcome)
+        self.answer.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+        self.chart = IncidentChartView(content, _MIN_CHART_HEIGHT)
         self.replay = ReplayPanel(context, view.bridge, content)
         self._evidence = EvidenceList(view, content)
         hint = tr("Outages and drains appear here. To see one, right-click a node and simulate its failure.")
         self._hint = WrappedLabel(hint, content, tone=Ink.MUTED)
         self._earlier = WrappedLabel("", content, name="earlier than the lab", tone=Ink.MUTED)
         # The evidence comes last, because it can have any length and would push the advice out of sight.
-        parts = (self._answer, self._earlier, self._hint, self.chart, self.replay, self._evidence)
-        content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=8))
+        parts = (self.answer, self._earlier, self._hint, self.chart, self.replay, self._evidence)
+        content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=6))
         self._area.set_content(content)
         self.go_to = push_button("", "go to incident", self._go_to_beginning, self)
         self.go_to.setIconSize(ICON_WITH_GAP)
@@ -88,7 +92,7 @@ class IncidentDetail(Panel):
             self._area.verticalScrollBar().setValue(0)
         self._key = entry.key
         self.account = entry.account
-        self._answer.show_texts(texts)
+        self.answer.show_brief(_brief_of(entry, texts), drawing=texts.icon)
         is_empty_lab = self._view.bridge.following is None and not self._view.what_happened().incidents
         self._hint.setVisible(is_empty_lab and not entry.unplaced)
         self._earlier.setText(reading_remark(self._view))

@@ -21,7 +21,6 @@ from hvgui.cluster.results.incident import (
 from hvgui.cluster.results.incident_series import IncidentSeries, condensed, series_of
 from hvgui.cluster.results.incident_text import MomentText
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.tones import Tone
 from hvgui.cluster.values.calendar import MINUTE_NS, format_time_of_day
 from hvgui.gui.features.history.incidents.moments import age_at_reading, is_in_lab_time, lab_time_text, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
@@ -41,7 +40,7 @@ class EntryTexts(NamedTuple):
     title: str
     line: str
     sentence: str
-    tone: Tone = Rating.UNKNOWN
+    tone: Rating = Rating.UNKNOWN
     icon: str = "help"
 
 

@@ -69,11 +69,11 @@ class EvidenceList(QWidget):
         self._limit = _LINES_AT_ONCE
         self._lines: list[_EvidenceLine] = []
         self._heading = Label("", self, role="section", name="evidence heading")
-        self._column = vbox(spacing=8)
+        self._column = vbox(spacing=4)
         self._unread = selectable_label(self, "blind spots", Ink.MUTED)
         self._more = link_button("", "more evidence", self._show_more)
         top = hbox(self._heading, spring(), self._more)
-        self.setLayout(vbox(top, self._column, self._unread, margins=(2, 0, 2, 0), spacing=8))
+        self.setLayout(vbox(top, self._column, self._unread, margins=(2, 0, 2, 0), spacing=4))
 
     def show_entry(self, entry: HappenedEntry) -> None:
         """Show the evidence of an entry, or nothing if it has none."""
