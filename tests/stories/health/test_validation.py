@@ -123,6 +123,24 @@ def test_all_tests_run_at_once_and_the_worst_come_first(qtbot: QtBot, furnished:
     assert _report(qtbot, panel) is not report
 
 
+def test_node_that_is_down_is_the_answer_and_is_listed_once(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(first_lab())
+    app.bridge.submit(CrashNode(NodeId(1)))
+    qtbot.waitUntil(lambda: not app.bridge.cluster.nodes[NodeId(1)].has_power)
+    panel = _opened(qtbot, app)
+    report = _report(qtbot, panel)
+    assert panel.banner.words.text() == "NODE2 is down and couldn't be tested"
+    assert panel.banner.outcome.text().endswith("Bring the node up and validate again.")
+    assert "more problem" not in panel.banner.outcome.text()
+    tree = panel.results.tree
+    rows = tree.findItems("NODE2 is down and couldn't", Qt.MatchFlag.MatchStartsWith | Qt.MatchFlag.MatchRecursive)
+    assert [row.parent() for row in rows] == [tree.topLevelItem(0)]
+    for result in report.results:
+        panel.map.choose(result.id)
+        assert (tree.currentItem().text(0), panel.about.text()) == (result.title, result.about)
+        assert not tree.visualItemRect(tree.currentItem()).isEmpty()
+
+
 @pytest.mark.thorough
 def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: Furnish, browser: Browser) -> None:
     app = furnished(first_lab())

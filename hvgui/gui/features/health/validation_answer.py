@@ -6,8 +6,9 @@ from hvgui.cluster.results.brief import Brief, Figure, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationReport, Verdict
 from hvgui.gui.features.health.answer import with_caveat
+from hvgui.gui.features.health.shared_causes import SharedCause, shared_causes
 from hvgui.gui.model.labels.validation import TONES
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 
 _HEADLINES = {
     Verdict.FAILED: "Some tests failed",
@@ -42,10 +43,34 @@ def validation_brief(report: ValidationReport, *, lacks_real_findings: bool = Fa
         # What no inventory has is counted, and leaves the color alone. A failed query has another verdict.
         headline = tr("The tests that could run found no problem")
         sentences = [tr("hvgui has no data for the others. Run Test-Cluster on the real cluster for those.")]
+    elif cause := _main_cause(report):
+        finding = cause.findings[0]
+        headline = finding.title or finding.sentence.removesuffix(".")
+        # Its remedy takes the place of the general advice.
+        sentences = [_share_text(cause, report), finding.remedy or sentences[0], *sentences[1:]]
     brief = Brief(headline, rating, outcome=" ".join(sentences), figures=_figures(report))
     if lacks_real_findings and report.verdict is Verdict.SUCCESS:
         return with_caveat(brief)
     return brief
+
+
+def _main_cause(report: ValidationReport) -> SharedCause | None:
+    """Return the cause of most of the failed tests, if they have one."""
+    for cause in shared_causes(report.results):
+        if cause.verdict is Verdict.FAILED and 2 * len(cause.results) > report.counts[Verdict.FAILED]:
+            return cause
+    return None
+
+
+def _share_text(cause: SharedCause, report: ValidationReport) -> str:
+    test_count = len(cause.results)
+    if other_count := cause.cause_count - 1:
+        singular = "{tests} tests failed because of this and {count} more problem."
+        plural = "{tests} tests failed because of this and {count} more problems."
+        return counted(other_count, singular, plural, tests=test_count)
+    if test_count == report.counts[Verdict.FAILED]:
+        return tr("That is why {tests} tests failed.", tests=test_count)
+    return tr("That explains {tests} of the {all} failed tests.", tests=test_count, all=report.counts[Verdict.FAILED])
 
 
 def outdated_brief(report: ValidationReport) -> Brief:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Sequence
 
 from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, QSize, Qt
 from PySide6.QtWidgets import (
@@ -17,10 +18,11 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationResult, Verdict
+from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationFinding, ValidationResult, Verdict
 from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.health.shared_causes import SharedCause, own_findings, shared_causes
 from hvgui.gui.model.labels.storage import use_text
 from hvgui.gui.model.labels.validation import ICONS, VERDICTS
 from hvgui.gui.style.icons import icon
@@ -104,9 +106,20 @@ class _WrappedFindings(QStyledItemDelegate):
         size = super().sizeHint(option, index.sibling(index.row(), 1))
         if not self._tree.isFirstColumnSpanned(index.row(), index.parent()):
             return size.expandedTo(super().sizeHint(option, index))
-        room = QRect(0, 0, self._tree.viewport().width() - 3 * self._tree.indentation() - _TEXT_MARGINS, 0)
+        room = QRect(0, 0, self._tree.viewport().width() - _depth(index) * self._tree.indentation() - _TEXT_MARGINS, 0)
         text = option.fontMetrics.boundingRect(room, Qt.TextFlag.TextWordWrap, index.data() or "")
         return QSize(size.width(), size.height() + max(0, text.height() - option.fontMetrics.height()))
+
+
+def _depth(index: QModelIndex | QPersistentModelIndex) -> int:
+    return 1 + _depth(index.parent()) if index.isValid() else 0
+
+
+def _add_findings(branch: QTreeWidgetItem, findings: Sequence[ValidationFinding]) -> None:
+    for finding in sorted(findings, key=lambda finding: GRAVEST_FIRST.index(finding.verdict)):
+        leaf = QTreeWidgetItem(branch, [str(finding)])
+        leaf.setToolTip(0, str(finding))
+        leaf.setFirstColumnSpanned(True)
 
 
 class ValidationResults:
@@ -115,6 +128,7 @@ class ValidationResults:
     def __init__(self, parent: QWidget) -> None:
         self.tree = tree_listing("findings", tr("Findings"), (tr("Test and finding"), tr("Result")), parent)
         header = self.tree.header()
+        header.hide()
         header.setStretchLastSection(False)
         header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
         header.resizeSection(1, 115)
@@ -126,34 +140,65 @@ class ValidationResults:
         self._ranks: list[int] = []
         self.groups: dict[Verdict, QTreeWidgetItem] = {}
         self._rows: dict[str, QTreeWidgetItem] = {}
-        self._verdicts: dict[str, Verdict] = {}
+        self._rated_rows: list[tuple[QTreeWidgetItem, Verdict]] = []
 
     def clear(self) -> None:
         """Remove all results."""
         self._ranks.clear()
         self.groups.clear()
         self._rows.clear()
-        self._verdicts.clear()
+        self._rated_rows.clear()
         self.tree.clear()
 
-    def add(self, result: ValidationResult) -> None:
+    def add(self, result: ValidationResult, causes: Sequence[SharedCause] = ()) -> None:
         """Add a test, expanded if it has found problems or lacks a fact that should have been read."""
-        branch = QTreeWidgetItem([result.title, tr(VERDICTS[result.verdict])])
-        self._rows[result.id] = branch
-        self._verdicts[result.id] = result.verdict
-        branch.setIcon(0, icon(*ICONS[result.verdict]))
-        reasons = [str(finding) for finding in result.findings if finding.verdict is Verdict.NOT_CHECKED]
-        branch.setToolTip(0, " ".join((f"{label(result.category)}: {result.about}", *reasons[:1])))
+        branch = self._new_test_row(result)
         is_trouble = result.verdict in (Verdict.FAILED, Verdict.WARNING) or result.is_in_doubt
         if is_trouble:
             self._insert(branch, GRAVEST_FIRST.index(result.verdict))
         else:
             self._add_to_group(branch, result.verdict)
-        for finding in sorted(result.findings, key=lambda finding: GRAVEST_FIRST.index(finding.verdict)):
-            leaf = QTreeWidgetItem(branch, [str(finding)])
-            leaf.setToolTip(0, str(finding))
-            leaf.setFirstColumnSpanned(True)
+        _add_findings(branch, own_findings(result, causes))
         branch.setExpanded(is_trouble)
+
+    def gather_shared_causes(self, results: Sequence[ValidationResult]) -> None:
+        """List all results again if many tests have the same finding, which is then shown once."""
+        causes = shared_causes(results)
+        if not causes:
+            return
+        selected = self.selected_test if self.tree.selectedItems() else None
+        self.clear()
+        for cause in causes:
+            self._add_cause(cause)
+        for result in results:
+            if result.id not in self._rows:
+                self.add(result, causes)
+        if selected is not None:
+            self.select(selected)
+
+    def _add_cause(self, cause: SharedCause) -> None:
+        title = tr("{count} tests with the same cause", count=len(cause.results))
+        branch = self._new_row(title, cause.verdict)
+        self._insert(branch, GRAVEST_FIRST.index(cause.verdict))
+        _add_findings(branch, cause.findings)
+        tests = QTreeWidgetItem(branch, [tr("Affected tests")])
+        for result in cause.results:
+            row = self._new_test_row(result)
+            tests.addChild(row)
+            _add_findings(row, [finding for finding in result.findings if finding not in cause.findings])
+        branch.setExpanded(True)
+
+    def _new_row(self, title: str, verdict: Verdict) -> QTreeWidgetItem:
+        row = QTreeWidgetItem([title, tr(VERDICTS[verdict])])
+        row.setIcon(0, icon(*ICONS[verdict]))
+        self._rated_rows.append((row, verdict))
+        return row
+
+    def _new_test_row(self, result: ValidationResult) -> QTreeWidgetItem:
+        row = self._rows[result.id] = self._new_row(result.title, result.verdict)
+        reasons = [str(finding) for finding in result.findings if finding.verdict is Verdict.NOT_CHECKED]
+        row.setToolTip(0, " ".join((f"{label(result.category)}: {result.about}", *reasons[:1])))
+        return row
 
     def _insert(self, row: QTreeWidgetItem, rank: int) -> None:
         place = bisect_right(self._ranks, rank)
@@ -162,8 +207,7 @@ class ValidationResults:
 
     def _add_to_group(self, branch: QTreeWidgetItem, verdict: Verdict) -> None:
         if verdict not in self.groups:
-            self.groups[verdict] = QTreeWidgetItem(["", tr(VERDICTS[verdict])])
-            self.groups[verdict].setIcon(0, icon(*ICONS[verdict]))
+            self.groups[verdict] = self._new_row("", verdict)
             self._insert(self.groups[verdict], len(GRAVEST_FIRST) + _GROUP_ORDER.index(verdict))
         group = self.groups[verdict]
         group.addChild(branch)
@@ -177,10 +221,8 @@ class ValidationResults:
 
     def recolor_icons(self) -> None:
         """Give all rows the icons of the present color scheme."""
-        for test_id, row in self._rows.items():
-            row.setIcon(0, icon(*ICONS[self._verdicts[test_id]]))
-        for verdict, group in self.groups.items():
-            group.setIcon(0, icon(*ICONS[verdict]))
+        for row, verdict in self._rated_rows:
+            row.setIcon(0, icon(*ICONS[verdict]))
 
     def select(self, test_id: str) -> None:
         """Select a test and show its findings, if it has a result."""

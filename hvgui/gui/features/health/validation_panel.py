@@ -153,6 +153,7 @@ class ValidationPanel(QWidget):
         for result in report.results:
             if result.verdict is Verdict.CANCELLED:  # These never ran, so they weren't announced.
                 self._on_test_result(result)
+        self.results.gather_shared_causes(report.results)
         self.results.unfold_if_all_is_well()
         self.results.select_worst()
         counts = tr(

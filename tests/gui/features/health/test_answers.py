@@ -99,3 +99,32 @@ def test_validation_is_gray_if_it_is_partial_in_doubt_or_outdated():
         outdated_brief(_validation(Verdict.SUCCESS)),
     )
     assert {brief.rating for brief in briefs} == {Rating.UNKNOWN}
+
+
+def _failures(*causes):
+    """Return a report with a failed test for each cause. A cause is a code, and the node that it's about."""
+    results = []
+    for code, node in causes:
+        finding = ValidationFinding(Verdict.FAILED, node, "It's broken.", "Fix it.", code)
+        results.append(ValidationResult("test", Category.NETWORK, "", "", Verdict.FAILED, (finding,)))
+    return replace(_validation(), results=tuple(results))
+
+
+def test_validation_names_the_cause_of_most_failures():
+    report = _failures(*[("down", "A")] * 3, ("slow", "A"))
+    brief = validation_brief(replace(report, is_complete=False))
+    assert (brief.sentence, brief.rating) == ("It's broken", Rating.BAD)
+    assert brief.outcome.startswith("That explains 3 of the 4 failed tests. Fix it. Only some of the tests")
+
+
+@pytest.mark.parametrize(
+    "causes",
+    [
+        [("down", "A"), ("slow", "A"), ("old", "A")],
+        [("down", "A"), ("down", "B"), ("down", "C")],
+        [("", "A")] * 3,
+        [("down", "A"), ("slow", "A")] * 3,
+    ],
+)
+def test_validation_names_no_cause_if_only_the_words_agree_or_none_prevails(causes):
+    assert validation_brief(_failures(*causes)).sentence == "Some tests failed"
