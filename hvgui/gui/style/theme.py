@@ -79,7 +79,8 @@ QHeaderView::down-arrow { image: url($arrow); }
 QHeaderView::section:hover { background: $selected; color: $on_selected; }
 QTreeView[role="list"] { background: $card; margin: $list_margins; padding: 3px 4px 4px 4px; }
 QTreeView[role="list"] QHeaderView, QScrollBar[role="list"] { background: $card; }
-QTreeView[role="list"] QHeaderView::section { padding: 6px 0 7px 0; }
+QTreeView[role="panel list"], QTreeView[role="panel list"] QHeaderView { background: $card; }
+QTreeView[role="list"] QHeaderView::section, QTreeView[role="panel list"] QHeaderView::section { padding: 6px 0 7px 0; }
 
 QTabWidget::pane { border: none; border-top: 1px solid $border; top: -1px; }
 QTabWidget::tab-bar { left: 8px; }
@@ -211,11 +212,6 @@ QFrame[role="notice"] { background: $raised; border: 1px solid $border; border-l
     border-radius: 5px; }
 QFrame[role="notice"][tone="bad"] { border-left-color: $bad; }
 QFrame[role="notice"][tone="accent"] { border-left-color: $accent; }
-QFrame[role="object band"] { background: $blue_band; border: 1px solid $accent; border-radius: 6px; }
-QFrame[role="object band"][unknown="true"] { background: $raised; border-color: $muted; }
-QFrame[role="object band"][tone="good"] { background: $green_band; border-color: $good; }
-QFrame[role="object band"][tone="warning"] { background: $amber_band; border-color: $warning; }
-QFrame[role="object band"][tone="bad"] { background: $red_band; border-color: $bad; }
 QFrame[role="answer"] { background: $blue_band; border: none; border-radius: 8px; }
 QFrame[role="answer"][unknown="true"] { background: $window; border: 1px solid $border; }
 QFrame[role="answer"][tone="good"] { background: $green_band; }

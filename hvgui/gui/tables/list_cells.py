@@ -16,6 +16,7 @@ from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import Colors, colors
 from hvgui.gui.tables.cells import Area, Cell, CellDelegate, Gauge, PaintedColumn, PaintedRow, ink
 from hvgui.gui.tables.record_table import RecordTable
+from hvgui.gui.tables.table_model import TableModel
 
 if TYPE_CHECKING:
     from hvgui.gui.tables.trends import Run
@@ -167,7 +168,7 @@ def _graph_inks(color: str) -> tuple[QPen, QBrush]:
 class ListHeader(QHeaderView):
     """Quiet titles that line up with the cells. The arrow of the sort order stands beside its title."""
 
-    def __init__(self, model: RecordTable, parent: QWidget) -> None:
+    def __init__(self, model: TableModel, parent: QWidget) -> None:
         super().__init__(Qt.Orientation.Horizontal, parent)
         self._columns = model.columns
         self.setSectionsClickable(True)

@@ -11,6 +11,7 @@ from hvgui.gui.features.history.event_model import EventModel
 from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.panel_list import PanelList
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name
 
@@ -29,7 +30,7 @@ class AllEventsPage(PageGround):
         self.windows_events = WindowsEventList(view, self)
         self._area_page = QWidget(self)
         panel = Panel(self._area_page)
-        self.area = EventArea(view.bridge, panel, model)
+        self.area = EventArea(view.bridge, panel, model, PanelList)
         panel.setLayout(vbox(self.area, margins=4))
         self._area_page.setLayout(vbox(panel, margins=(16, 0, 16, 12)))
         self.setLayout(vbox(self._choice, (self.windows_events, 1), (self._area_page, 1), margins=0, spacing=0))

@@ -83,11 +83,17 @@ class EventArea(QWidget):
     room_wanted = Signal()
     """Emitted when an event is selected whose explanation doesn't fit beside the log."""
 
-    def __init__(self, bridge: Bridge, parent: QWidget | None = None, model: EventModel | None = None) -> None:
+    def __init__(
+        self,
+        bridge: Bridge,
+        parent: QWidget | None = None,
+        model: EventModel | None = None,
+        view_type: type[TableView] = TableView,
+    ) -> None:
         """`model`: an existing one, which has collected the events from before the area was built."""
         super().__init__(parent)
         self.setObjectName("events")
-        self.pane = EventPane(bridge, self, model)
+        self.pane = EventPane(bridge, self, model, view_type)
         self._bridge = bridge
         self._details: EventDetailsPanel | None = None
         self.setFocusProxy(self.pane.view)
@@ -178,12 +184,18 @@ class EventPane(QWidget):
     message_wanted = Signal(str, object)
     """Emitted with a message for the window and its tone."""
 
-    def __init__(self, bridge: Bridge, parent: QWidget | None = None, model: EventModel | None = None) -> None:
+    def __init__(
+        self,
+        bridge: Bridge,
+        parent: QWidget | None = None,
+        model: EventModel | None = None,
+        view_type: type[TableView] = TableView,
+    ) -> None:
         super().__init__(parent)
         self._bridge = bridge
         self._chosen: tuple[Ref, ...] = ()
         self.model = EventModel(bridge, self) if model is None else model
-        self.view = TableView(self.model, self)
+        self.view = view_type(self.model, self)
         self.tools = ListTools(self.view, self.model, tr("Filter events"), "events")
         """Shown above the log unless it is placed elsewhere."""
         self._level = with_name(QComboBox(), "event level", tr("Event level"))

@@ -18,14 +18,15 @@ from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.before_after import BeforeAfter, ClusterChange
+from hvgui.gui.cards.panels import Panel
 from hvgui.gui.cards.picture import NodeCard
 from hvgui.gui.features.health.what_if.answer import only_low_on_memory
 from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.panel_list import PanelList
 from hvgui.gui.tables.table_model import Column, Number, TableKind, TableModel
-from hvgui.gui.tables.table_view import TableView
-from hvgui.gui.widgets.controls import link_button
+from hvgui.gui.widgets.controls import link_button, vbox
 from hvgui.requests.core.request import node_name, vm_name
 
 _MAX_TOOLTIPS = 1_000
@@ -48,9 +49,11 @@ class CasePicture(QStackedWidget):
         super().__init__(parent)
         self.nodes = BeforeAfter("what-if picture", self)
         self.table = TableModel(_fate_table(self._downtime_text), parent=self)
-        self.list = TableView(self.table, self)
+        self._list_panel = Panel(self)
+        self.list = PanelList(self.table, self._list_panel)
+        self._list_panel.setLayout(vbox(self.list, margins=4))
         self.addWidget(self.nodes)
-        self.addWidget(self.list)
+        self.addWidget(self._list_panel)
         self.switch = link_button("", "list of vms", self._switch)
         self._fates: tuple[VmFate, ...] = ()
         self._format_downtime: Callable[[float], str] = format_seconds
@@ -88,11 +91,11 @@ class CasePicture(QStackedWidget):
         self._show_page()
 
     def _switch(self) -> None:
-        self.setCurrentWidget(self.list if self.currentWidget() is self.nodes else self.nodes)
+        self.setCurrentWidget(self._list_panel if self.currentWidget() is self.nodes else self.nodes)
         self._show_page()
 
     def _show_page(self) -> None:
-        is_list = self.currentWidget() is self.list
+        is_list = self.currentWidget() is self._list_panel
         self.table.show_rows(sorted(self._fates, key=_worst_first) if is_list else ())
         of_list = counted(len(self._fates), "List the affected VM", "List the {count} affected VMs")
         self.switch.setText(tr("Show the nodes") if is_list else of_list)

@@ -25,7 +25,7 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.newest_first import ListTools
-from hvgui.gui.tables.table_view import TableView
+from hvgui.gui.tables.panel_list import PanelList
 from hvgui.gui.widgets.controls import ElidedLabel, hbox, popup_menu, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at, writing
 from hvgui.gui.widgets.icon_widgets import tool_button
@@ -56,7 +56,7 @@ class WindowsEventList(PageGround):
         self._filtering = Slices("filter Windows' events", self)
         self.model = WindowsEventModel(view, self)
         panel = Panel(self)
-        self.table = TableView(self.model, panel)
+        self.table = PanelList(self.model, panel)
         self.tools = ListTools(self.table, self.model, tr("Filter events"), "windows events")
         self.tools.search.setToolTip(tr("An event ID, or a part of a node, an event, its fields or its message"))
         self.level = with_name(QComboBox(self), "windows event level", tr("Event level"))
