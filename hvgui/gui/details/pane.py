@@ -564,7 +564,8 @@ class DetailsPane(QWidget):
             return
         current = self.tabs.currentWidget()
         if self._status_line is not None:
-            self._status_line.stand_above_answer(current in (self.health, self.capacity))
+            is_memory = isinstance(current, GraphsTab) and current.objectName() == GraphTopic.MEMORY.value
+            self._status_line.stand_above_answer(is_memory or current in (self.health, self.capacity))
         self._cluster_view.health.watch(self._health_depth())
         current_table = current.table if isinstance(current, DisksTab) else current
         for table_id, view in self.tables.items():

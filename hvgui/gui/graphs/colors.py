@@ -80,7 +80,7 @@ def stack_color(role: ColorRole, place: int, hue: int | None = None) -> QColor:
     Without one of the `HUES`, the main area is strong, and the others have alternating pale shades.
     """
     if hue is not None:
-        return _on_ground(QColor(HUES[hue][colors().is_dark]), 0.8)
+        return _on_ground(QColor(HUES[hue][colors().is_dark]), 0.5)
     if role is ColorRole.MAIN:
         return line_color(role)
     color = line_color(role if role is ColorRole.LIMIT else ColorRole.MAIN)

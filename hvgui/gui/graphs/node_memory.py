@@ -11,8 +11,10 @@ from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Brief, Figure
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.figures import (
-    CPU_USAGE,
     MEMORY_DEMAND,
     MEMORY_IN_USE,
     with_mark,
@@ -31,15 +33,22 @@ from hvgui.gui.graphs.metric_panels import MetricsPanel
 from hvgui.gui.graphs.plot import ChartStyle, Drawing, Line, LineStyle
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.model.labels.figures import is_sample_assumed
-from hvgui.gui.model.terms import is_simulated
+from hvgui.gui.style.icons import TONE_ICONS
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, with_name
+from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.requests.checks.start_checks import overcommitment, room_for
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 _MAX_OFFERED_VMS = 400
+_ANSWER_LINES = 3
+_LIMITS = {
+    "memory": "Memory is the limit.",
+    "virtual processors": "Virtual processors are the limit.",
+    "VMs": "The number of VMs is the limit.",
+}
 
 MAX_LAYERS = len(HUES) - 1
 """How many VMs get a color of their own. The last one is for all others together."""
@@ -55,16 +64,15 @@ class HostMemoryPanel(MetricsPanel):
         self.node = node
         self.stack = StackChart(self.charts.panel, min_plot_height=PAGE_PLOT_HEIGHT)
         self.charts.add(self.stack)
-        overhead = LineStyle(tr("Processor time for address translation and emulation"), ColorRole.SECOND, filled=True)
-        self.overhead = self.add_chart(ChartStyle(tr("Hypervisor"), Quantity.OVERHEAD, (overhead,), min_top=0.05))
-        self.charts.offer(self.overhead, is_offered=is_simulated())  # No reading measures it.
         shadow = LineStyle(tr("Shadow page tables, 1 MB per VM"), ColorRole.THIRD, filled=True)
         self.shadow = self.add_chart(ChartStyle(tr("Without SLAT"), Quantity.BYTES, (shadow,)))
-        self.figures = WrappedLabel(parent=self, name="host memory figures")
+        self.answer = MessageBanner(self, "host memory answer")
+        self.answer.keep_steady(_ANSWER_LINES)
         self.kind = with_name(QComboBox(self), "consolidation kind", tr("How many more VMs like this one fit"))
         self.counter = WrappedLabel(parent=self, name="consolidation")
-        self.page_column.addWidget(self.figures)
-        self.controls.insertWidget(0, Label(tr("Room for more VMs like"), self))
+        self.page_column.insertWidget(0, self.answer)
+        self._kind_label = Label(tr("VMs like"), self)
+        self.controls.insertWidget(0, self._kind_label)
         self.controls.insertWidget(1, self.kind)
         self.controls.insertWidget(2, self.counter, 4)
         self.setTabOrder(self.kind, self.choice)
@@ -91,13 +99,9 @@ class HostMemoryPanel(MetricsPanel):
         times, *_ = self.history.node_series(self.node, start)
         self.explain_if_empty(times)
         self.stack.mark_as_assumed(is_sample_assumed(cluster, record, *MEMORY_IN_USE))
-        self.overhead.mark_as_assumed(is_sample_assumed(cluster, record, *CPU_USAGE))
         self.stack.show_stack(stack_of(cluster, self.history, self.node, (start, end)))
         self._show_values()
-        seen, overhead, shadow = self.history.overhead_series(self.node, start)
-        now = Quantity.OVERHEAD.text_of(float(overhead[-1])) if len(overhead) else tr("unknown")
-        description = tr("address translation and emulation take {share}", share=now)
-        self.overhead.draw(Drawing(((seen, overhead),), start, end, description=description))
+        seen, _, shadow = self.history.overhead_series(self.node, start)
         has_shadow_tables = bool(len(shadow)) and float(shadow.max()) > 0.0
         self.charts.offer(self.shadow, is_offered=has_shadow_tables)
         if has_shadow_tables:
@@ -106,55 +110,62 @@ class HostMemoryPanel(MetricsPanel):
 
     def _show_values(self) -> None:
         cluster = self.bridge.cluster
-        record = cluster.nodes[self.node]
-        self.counter.setText("")
-        if record.unanswered_since_ns is not None:
-            self.figures.setText(tr("{name} doesn't answer, so its available memory is unknown.", name=record.name))
+        doubt = _doubt_brief(cluster, self.node)
+        self._kind_label.setVisible(doubt is None)
+        self.kind.setVisible(doubt is None)
+        if doubt is not None:
+            self.answer.show_brief(doubt, drawing=TONE_ICONS[Rating.UNKNOWN])
+            self.counter.setText("")
             return
-        if not record.has_power:
-            self.figures.setText(tr("{name} is down, so it has no memory for VMs.", name=record.name))
-            return
-        if doubt_on_free_memory(cluster, self.node):
-            self.figures.setText(tr("The available memory is unknown. The graph assumes the sizes that weren't read."))
-            return
-        self.counter.setText(self._room_text())
-        free = max(0, cluster.free_bytes_on(self.node))
-        ratio = overcommitment(cluster, self.node)
-        overcommitted = "Memory isn't overcommitted: at their maximum, the VMs would need {share} % of it."
-        if ratio > 1.0:
-            overcommitted = "Memory is overcommitted: at their maximum, the VMs would need {share} % of it."
-        shadow = cluster.shadow_bytes_on(self.node)
-        reserved = "{reserve} is reserved for the host."
-        if shadow:
-            reserved = "{reserve} is reserved for the host, and {shadow} is used by shadow page tables."
-        lines = (
-            tr(
-                "{free} of {whole} is available.",
-                free=format_bytes(free),
-                whole=format_bytes(record.memory_for_vms_bytes),
-            ),
-            tr(overcommitted, share=f"{100 * ratio:,.0f}"),
-            tr(reserved, reserve=format_bytes(record.root_reserve_bytes), shadow=format_bytes(shadow)),
-        )
-        self.figures.setText(" ".join(lines))
-
-    def _room_text(self) -> str:
-        """Return how many more VMs like the selected one fit on the node."""
-        cluster = self.bridge.cluster
+        self.answer.show_brief(_memory_brief(cluster, self.node))
         vm = cluster.vms.get(self.kind.currentData())
-        if vm is None:
-            return ""
-        room = room_for(cluster, self.node, vm)
-        text = tr(
-            "{static} with static memory ({each} each), {dynamic} with Dynamic Memory ({usual} each),"
-            " limited by {what}",
-            static=room.static,
-            each=format_bytes(room.static_bytes),
-            dynamic=room.dynamic,
-            usual=format_bytes(room.dynamic_bytes),
-            what=tr(room.bound_by),
-        )
-        return with_mark(text, cluster, vm, *MEMORY_DEMAND, Input.VM_PROCESSORS)
+        self.counter.setText("" if vm is None else _room_text(cluster, self.node, vm))
+
+
+def _doubt_brief(cluster: Cluster, node: NodeId) -> Brief | None:
+    """Return the answer for a node whose available memory can't be told."""
+    record = cluster.nodes[node]
+    unknown = tr("The available memory is unknown")
+    if record.unanswered_since_ns is not None:
+        return Brief(unknown, outcome=tr("{name} doesn't answer.", name=record.name))
+    if not record.has_power:
+        return Brief(tr("No memory is available"), outcome=tr("{name} is down.", name=record.name))
+    if doubt_on_free_memory(cluster, node):
+        return Brief(unknown, outcome=tr("The graph assumes the sizes that weren't read."))
+    return None
+
+
+def _memory_brief(cluster: Cluster, node: NodeId) -> Brief:
+    """Return how much is available. It's information, because Dynamic Memory is meant to be overcommitted."""
+    record = cluster.nodes[node]
+    headline = tr(
+        "{free} of {whole} is available",
+        free=format_bytes(max(0, cluster.free_bytes_on(node))),
+        whole=format_bytes(record.memory_for_vms_bytes),
+    )
+    ratio = overcommitment(cluster, node)
+    outcome = tr("Memory isn't overcommitted: all VMs can have their maximum at once.")
+    if ratio > 1.0:
+        outcome = tr("Memory is overcommitted: the VMs can't all have their maximum at once.")
+    figures = [
+        Figure(f"{100 * ratio:,.0f} %", tr("needed at the VMs' maximum")),
+        Figure(format_bytes(record.root_reserve_bytes), tr("reserved for the host")),
+    ]
+    if shadow_bytes := cluster.shadow_bytes_on(node):
+        figures.append(Figure(format_bytes(shadow_bytes), tr("shadow page tables")))
+    return Brief(headline, Rating.IN_PROGRESS, outcome=outcome, figures=tuple(figures))
+
+
+def _room_text(cluster: Cluster, node: NodeId, vm: VirtualMachine) -> str:
+    """Return how many more VMs like this one fit on the node."""
+    room = room_for(cluster, node, vm)
+    each = format_bytes(room.static_bytes)
+    usual = format_bytes(room.dynamic_bytes)
+    template = "Room for {static} more ({each} each), or {dynamic} with Dynamic Memory ({usual} each)"
+    if room.static == room.dynamic and each == usual:
+        template = "Room for {static} more ({each} each), with or without Dynamic Memory"
+    text = tr(template, static=room.static, each=each, dynamic=room.dynamic, usual=usual)
+    return f"{with_mark(text, cluster, vm, *MEMORY_DEMAND, Input.VM_PROCESSORS)}. {tr(_LIMITS[room.bound_by])}"
 
 
 @dataclass(frozen=True)

@@ -118,9 +118,8 @@ def test_no_vm_fits_on_a_node_that_is_down(follow):
     followed.read(300, every=30)
     panel = HostMemoryPanel(followed.bridge, 2)
     panel.refresh()
-    assert panel.figures.text().endswith("is down, so it has no memory for VMs.")
+    assert panel.answer.outcome.text().endswith("is down.")
     assert not panel.counter.text()
-    assert panel.overhead.isHidden()
 
 
 @pytest.mark.thorough

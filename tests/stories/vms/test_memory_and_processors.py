@@ -117,9 +117,11 @@ def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furni
     assert ["other VMs" in curve.name for curve in curves] == [False] * 8 + [True]
     total = sum(float(curve.measured[1][-1]) for curve in curves)
     assert total == pytest.approx(sum(vm.assigned_bytes for vm in bridge.cluster.vms.values()), rel=0.02)
-    assert "would need 600 % of it" in panel.figures.text()
-    assert "with Dynamic Memory" in panel.counter.text()
-    assert "is reserved for the host." in panel.figures.text()
+    assert panel.answer.outcome.text().startswith("Memory is overcommitted")
+    assert "600 % needed at the VMs' maximum" in panel.answer.words.accessibleName()
+    assert "Dynamic Memory" in panel.counter.text()
+    assert "reserved for the host" in panel.answer.words.accessibleName()
+    assert not panes.page.status_line.isVisible()
 
 
 @pytest.mark.thorough
