@@ -11,8 +11,10 @@ from pytestqt.qtbot import QtBot
 
 from engine_world import lab_record
 from failure_dialog import simulate_failure
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.gui.features.network.map_layout import MARGIN, lay_out
 from hvgui.gui.features.network.map_tab import NetworkMap, NetworkMapTab
 from hvgui.gui.model.link_traffic import load_text
 from hvgui.gui.model.looks.any_object import look_of
@@ -22,7 +24,7 @@ from hvgui.gui.tables.network_columns import NETWORK_TABLE
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from small_cluster import MIGRATION, small_record, small_vm
-from user_actions import reveal, trigger
+from user_actions import label_text, reveal, trigger
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -130,3 +132,20 @@ def test_every_link_can_be_pointed_at(qtbot: QtBot, furnished: Furnish, nodes: i
     for network, rail in view.places.rails.items():
         assert view.item_at(QPointF(40.0, rail.center().y())) == Ref(Kind.NETWORK, network)
     assert view.height() >= view.places.height - 1
+
+
+@pytest.mark.parametrize("height", [400, 480, 600])
+def test_map_reaches_down_to_its_margin(height: int) -> None:
+    places = lay_out(Cluster(small_record()), 1000.0, height)
+    parts = [*places.rails.values(), *(machine.box for machine in places.machines.values())]
+    assert height - 2 * MARGIN < max(part.bottom() for part in parts) <= height - MARGIN
+
+
+def test_line_below_the_map_does_not_repeat_the_label_of_a_network(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(small_record())
+    view = _map(app)
+    hint = label_text(app.window, "map words")
+    view.choose(link_ref(1, MIGRATION))
+    assert label_text(app.window, "map words").startswith("NODE2 to ")
+    view.choose(Ref(Kind.NETWORK, MIGRATION))
+    assert label_text(app.window, "map words") == hint

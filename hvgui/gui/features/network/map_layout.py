@@ -22,7 +22,7 @@ MIN_MACHINE = 138.0
 _GAP = 18.0
 _BELOW_NODES = 66.0
 _MIN_BETWEEN_RAILS = 62.0
-_MAX_BETWEEN_RAILS = 220.0
+_MAX_BETWEEN_RAILS = 300.0
 _CLICK_DISTANCE = 7.0
 """A click within this distance of a line selects it."""
 
@@ -94,7 +94,8 @@ def _machines(cluster: Cluster, rails: dict[NetworkId, QRectF], room: float, top
 def lay_out(cluster: Cluster, width: float, height: float = 0.0) -> MapLayout:
     """Lay out a cluster so that it fills this size. The layout is larger if its parts need more room."""
     tight = _lay_out(cluster, width, _MIN_BETWEEN_RAILS)
-    spare_per_rail = (height - tight.height) / max(1, len(tight.rails))
+    # The gaps between the rails share the room, and the one above the first rail gets half a share.
+    spare_per_rail = (height - tight.height) / (max(1, len(tight.rails)) - 0.5)
     if spare_per_rail < 1:
         return tight
     return _lay_out(cluster, width, min(_MAX_BETWEEN_RAILS, _MIN_BETWEEN_RAILS + int(spare_per_rail)))
@@ -110,7 +111,7 @@ def _lay_out(cluster: Cluster, width: float, between_rails: float) -> MapLayout:
         for number, node in enumerate(nodes)
     }
     end = GUTTER + MARGIN + max(1, len(nodes)) * (box_width + _GAP)
-    # The labels of the links need the room below the nodes. Half of what a rail gains goes above it.
+    # The labels of the links need the room below the nodes.
     gain = between_rails - _MIN_BETWEEN_RAILS
     first = MARGIN + NODE_HEIGHT + _BELOW_NODES + gain / 2
     rails = {
@@ -122,12 +123,12 @@ def _lay_out(cluster: Cluster, width: float, between_rails: float) -> MapLayout:
         for node, network in cluster.links
         if node in boxes and network in rails
     }
-    height = first + len(networks) * between_rails - gain / 2 + MARGIN
-    machines = _machines(cluster, rails, room, height - 2 * MARGIN)
+    bottom = max((rail.bottom() for rail in rails.values()), default=first)
+    machines = _machines(cluster, rails, room, bottom + _GAP)
     if machines:
-        height += NODE_HEIGHT - MARGIN / 2
+        bottom += _GAP + NODE_HEIGHT
         end = max(end, *(machine.box.right() for machine in machines.values()))
-    return MapLayout(boxes, rails, lines, machines, max(width, end + MARGIN), height)
+    return MapLayout(boxes, rails, lines, machines, max(width, end + MARGIN), bottom + MARGIN)
 
 
 def _line(box: QRectF, rail: QRectF, number: int, count: int) -> QLineF:

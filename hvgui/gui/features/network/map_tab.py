@@ -111,8 +111,19 @@ class NetworkMapTab(PageGround):
 
     def _update_status(self) -> None:
         hint = tr("Select a link, a node or a network. Right-click to change it.")
-        text = self.map.text_of(self.map.current) if self.map.current is not None else ""
+        text = self._selection_text()
         self.status.setText(" · ".join(text.splitlines()) or f"{self._missing_loads()} {hint}".strip())
+
+    def _selection_text(self) -> str:
+        """Describe the selection, unless the map says it all. A partition is too long for the label of a network."""
+        ref = self.map.current
+        if ref is None:
+            return ""
+        if ref.kind is Kind.NETWORK:
+            network = self._cluster_view.cluster.networks.get(ref.network)
+            if network is None or not network.partition:
+                return ""
+        return self.map.text_of(ref)
 
     def _missing_loads(self) -> str:
         """Say which links have no figure although they may be busy."""
