@@ -22,7 +22,8 @@ from hvgui.gui.cards.graph_card import GraphCard
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.features.health.finding_row import HealthRow
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.incident_chart import IncidentChartView
+from hvgui.gui.tables.list_cells import MARGIN, ListHeader
+from hvgui.gui.tables.table_view import TableView
 
 MIN_PICTURE_PIXELS = 200
 _MAX_TAB_STOPS = 120
@@ -65,11 +66,16 @@ def small_picture(page: QWidget) -> Iterator[str]:
     """Yield the page's largest picture or graph if too little of it is in sight. Those on cards don't count."""
     pictures = [part for part in _shown(page) if isinstance(part, PaintedChart | Chart)]
     pictures = [part for part in pictures if not any(isinstance(above, GraphCard) for above in _ancestors(part))]
-    # The chart of an incident is a list of bars, and as high as its rows.
-    pictures = [part for part in pictures if not isinstance(part, IncidentChartView)]
     largest = max(pictures, key=_height_in_sight, default=None)
     if largest is not None and _height_in_sight(largest) < MIN_PICTURE_PIXELS:
         yield f"{_name(largest)} is only {_height_in_sight(largest)} pixels high"
+
+
+def plain_tables(page: QWidget) -> Iterator[str]:
+    """Yield the tables that don't look like the lists."""
+    for part in page.findChildren(TableView):
+        if not isinstance(part.header(), ListHeader) or part.itemDelegate().margin != MARGIN:
+            yield f"{_name(part)} doesn't look like the lists"
 
 
 def _is_control(widget: QWidget) -> bool:

@@ -1,18 +1,20 @@
-"""Every tab of every kind of object fits a laptop's screen, has a large picture, and works by keyboard alone."""
+"""Every tab of every kind of object fits a laptop in light and dark, has a large picture, and works by keyboard."""
 
 from __future__ import annotations
 
 import pytest
 
 from cut_text import cut_texts
+from fonts import OTHER_FONTS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.model.objects import Kind, Ref, link_ref, ref_of, tree_key
 from hvgui.gui.model.tree import Inventory
+from hvgui.gui.style.theme import colors
 from hvgui.requests.nodes.failures import CrashNode
-from page_checks import out_of_reach, overflows, small_picture
+from page_checks import out_of_reach, overflows, plain_tables, small_picture
 from screens import LAPTOP, assert_on_screen, use_screen
 from user_actions import cluster_of, select_object
 
@@ -21,15 +23,21 @@ pytestmark = pytest.mark.thorough
 SAMPLE = "todays-business"
 SAMPLE_WITH_POOL = "hyperconverged"
 TITLE_BAR_PIXELS = 30
+FONTS_IN_DARK = OTHER_FONTS[::2]
+"""The schemes take turns with the fonts, which is half the work of trying each pair."""
 
 
 @pytest.fixture
 def laptop(monkeypatch, each_font, request):
     use_screen(monkeypatch, LAPTOP)
     app = request.getfixturevalue("app")
+    is_dark = request.node.callspec.params["each_font"] in FONTS_IN_DARK
+    app.theme.apply("dark" if is_dark else "light")
+    assert colors().is_dark is is_dark
     app.window.resize(LAPTOP.width(), LAPTOP.height() - TITLE_BAR_PIXELS)
     app.window.activateWindow()
-    return app
+    yield app
+    app.theme.apply("light")
 
 
 def first_of_each_kind(app):
@@ -62,6 +70,7 @@ def assert_usable(qtbot, app, name):
     def check():
         assert_on_screen(app.window, LAPTOP)
         faults = [*cut_texts(app.window), *overflows(panes.page), *small_picture(panes.page)]
+        faults += plain_tables(panes.details)
         faults += out_of_reach(panes.page, panes.inventory.tree)
         assert faults == [], name
 
