@@ -388,10 +388,8 @@ def _arguments(words: Sequence[str] | None) -> argparse.Namespace:
         parser.error("--turns must be at least 1.")
     if asked.side_by_side and not hasattr(os, "sched_setaffinity"):
         parser.error("Can't keep processes on one core on this system. Leave out --side-by-side.")
-    if asked.write and (
-        asked.size != "full" or any((asked.rows, asked.alone, asked.commit, asked.calls, asked.side_by_side))
-    ):
-        parser.error("The guide shows the whole table. With --write, use only --against and --turns.")
+    if asked.write and (asked.size != "full" or any((asked.rows, asked.commit, asked.calls, asked.side_by_side))):
+        parser.error("The guide shows the whole table. With --write, use only --against, --alone and --turns.")
     if asked.calls:
         countable = [name for name, row in table_rows("full").items() if row.lines[0].job[0] not in WINDOW_WORKLOADS]
         if others := [name for name in asked.rows if name not in countable]:

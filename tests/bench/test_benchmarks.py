@@ -149,6 +149,9 @@ def test_whole_table_replaces_the_one_in_the_guide(
     table = new.removeprefix(head).removesuffix(tail)
     assert "| 24 h of `article-lab`, 7 VMs | 1.00 s |\n" in table and speed.hardware() in table
     assert speed.BASELINE not in table and "times" not in table, "only today's figures"
+    page.write_text(old, encoding="utf-8")
+    speed.main(["--write", "--alone", "--size", "full"])
+    assert page.read_text(encoding="utf-8") == new
 
     speed.main(["day", "--against", speed.STORM_BASELINE, "--size", "full"])
     assert "7 VMs | 3.00 s | 1.00 s | 3.00 |  |  |" in capsys.readouterr().out, "the aim refers to another commit"
