@@ -67,8 +67,11 @@ def small_picture(page: QWidget) -> Iterator[str]:
     pictures = [part for part in _shown(page) if isinstance(part, PaintedChart | Chart)]
     pictures = [part for part in pictures if not any(isinstance(above, GraphCard) for above in _ancestors(part))]
     largest = max(pictures, key=_height_in_sight, default=None)
-    if largest is not None and _height_in_sight(largest) < MIN_PICTURE_PIXELS:
-        yield f"{_name(largest)} is only {_height_in_sight(largest)} pixels high"
+    if largest is None:
+        return
+    height = _height_in_sight(largest) - getattr(largest, "axes_height", 0)
+    if height < MIN_PICTURE_PIXELS:
+        yield f"{_name(largest)} is only {height} pixels high"
 
 
 def plain_tables(page: QWidget) -> Iterator[str]:

@@ -23,6 +23,7 @@ from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.lab.running.session import Session
 from hvgui.requests.capacity_options import CapacityOption, NewVmsOption
 from measured_inventories import imported, inventory, vm
+from page_checks import small_picture
 from screens import LAPTOP
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, main_button, press, run_command, select_object, visible_page, visible_widget
@@ -222,6 +223,7 @@ def test_page_fits_a_laptop_and_tab_reaches_all_of_it(
         QApplication.processEvents()
         qtbot.waitUntil(lambda: not any(bar.maximum() for bar in bars))
         assert picture.isVisible() and picture.height() >= 200
+    assert list(small_picture(page)) == []
     qtbot.waitUntil(lambda: len(page.banner.figure_row.shown) == 2)
     qtbot.waitUntil(lambda: table.geometry().bottom() < page.options.add.y())
     qtbot.waitUntil(lambda: table.viewport().height() % table.sizeHintForRow(0) == 0)

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from datetime import date, timedelta
 from itertools import groupby
 
-from PySide6.QtCore import QPointF, QRectF, Qt
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QFocusEvent, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
@@ -25,7 +25,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
 MIN_HEIGHT = 200
-"""With the axes. Where there is room, the plot alone gets as much."""
+"""Of the plot, without its axes."""
 _ABOVE_PLOT = 2
 SAME_LOOK = 0.002
 """Amounts that differ by a smaller share can't be told apart in the chart."""
@@ -45,7 +45,6 @@ class CapacityChart(PaintedChart):
         """The `legend` stands in the row of the controls."""
         super().__init__("capacity chart", tr("Use over time"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
-        self.setMinimumHeight(MIN_HEIGHT)
         self.legend = legend
         self.resource: CapacityResource | None = None
         self.option: CapacityResource | None = None
@@ -153,6 +152,9 @@ class CapacityChart(PaintedChart):
         return tr("{title}: {used}. Lasts until: {date}", title=resource.title, used=used, date=resource.runway.text)
 
     # Painting
+
+    def minimumSizeHint(self) -> QSize:
+        return QSize(0, MIN_HEIGHT + self.axes_height)
 
     @property
     def axes_height(self) -> int:

@@ -84,7 +84,7 @@ class ChartPanel(Panel):
         # The list comes and goes, and must not move the chart.
         row.addStrut(self.resources.sizeHint().height())
         self._pictures = (self.chart, self.bars, self.details)
-        self.setLayout(vbox(row, *((picture, 1) for picture in self._pictures), margins=(12, 6, 12, 2), spacing=3))
+        self.setLayout(vbox(row, *((picture, 1) for picture in self._pictures), margins=(12, 6, 12, 0), spacing=2))
         self.add_readings.hide()
 
     def _add_button(self, key: str) -> QPushButton:

@@ -19,7 +19,6 @@ from hvgui.requests.capacity_options import CapacityOption, OptionWish
 _PROGRESS_MS = 150
 _PROGRESS_WIDTH = 70
 _MIN_ROWS = 2
-_FEW_ROWS = 3
 _USUAL_ROWS = 4
 _MAX_ROWS = 8
 _EDGE = 3
@@ -88,16 +87,15 @@ class OptionsPanel(Panel):
         self.save.setAccessibleDescription(self.save.toolTip())
         self._show_progress()
 
-    def fit_into(self, height: int, wanted_by_chart: int) -> None:
-        """Show as many whole rows as fit into this height. The chart's wish for more comes after the first few."""
+    def fit_into(self, height: int) -> None:
+        """Show as many whole rows as fit into this height."""
         table = self.table
         around_rows = table.header().sizeHint().height()
         if table.horizontalScrollBar().maximum():
             around_rows += table.horizontalScrollBar().sizeHint().height()
         foot_height = 2 + max(self.note.minimumHeight(), self.add.sizeHint().height())
         for_rows = height - 2 * _EDGE - foot_height - around_rows
-        few = min(_FEW_ROWS, for_rows // table.row_height)
-        fitting = max(few, (for_rows - wanted_by_chart) // table.row_height)
+        fitting = for_rows // table.row_height
         rows = max(_MIN_ROWS, min(fitting, self._row_count, _MAX_ROWS))
         table.setFixedHeight(around_rows + rows * table.row_height)
 

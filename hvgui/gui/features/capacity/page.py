@@ -44,6 +44,7 @@ if TYPE_CHECKING:
 
 _EDGE = 16
 _GAP = 8
+_BOTTOM = 4
 _USUAL_LINES = 3
 
 
@@ -96,7 +97,7 @@ class CapacityPage(QWidget):
         self.options = OptionsPanel(self.answers, sheet)
         yield
         parts = (self.banner, (self.chart_panel, 1), self.options)
-        sheet.setLayout(vbox(*parts, margins=(_EDGE, 0, _EDGE, _GAP), spacing=_GAP))
+        sheet.setLayout(vbox(*parts, margins=(_EDGE, 0, _EDGE, _BOTTOM), spacing=_GAP))
         self.scroll_area.set_content(sheet)
         self.setLayout(vbox(self.scroll_area, margins=0))
         for watched in (self.scroll_area, self.banner, self.options.note):
@@ -158,7 +159,7 @@ class CapacityPage(QWidget):
 
     def _fit_height(self) -> None:
         above = self.banner.height() + self.chart_panel.minimumSizeHint().height()
-        self.options.fit_into(self.scroll_area.height() - above - 3 * _GAP, self.chart_panel.chart.axes_height)
+        self.options.fit_into(self.scroll_area.height() - above - 2 * _GAP - _BOTTOM)
 
     # Choices
 
