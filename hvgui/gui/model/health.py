@@ -61,6 +61,7 @@ class HealthMonitor(QObject):
         self.checks = 0
         """How many complete checks have begun."""
         self._bridge, self._depth = bridge, Depth.NONE
+        self._gives_way = False
         self._first: HealthReport | None = None
         self._looked_at = self._pause_ms = self._checked_at = self._check_ms = 0.0
         self._look = LiveQuery("look at health", bridge, self, self._begin_look, debounce_ms=_SOON_MS)
@@ -105,6 +106,11 @@ class HealthMonitor(QObject):
             if depth is Depth.COMPLETE or self._first is not None:
                 self._look.hurry()
             self._check_if_wanted()
+
+    def give_way(self, *, is_needed: bool) -> None:
+        """Put off the complete check while something that is shown in place of its findings is being simulated."""
+        self._gives_way = is_needed
+        self._check_if_wanted()
 
     def follow(self, *, is_change: bool) -> None:
         """Look again soon after a change, or else much later, because only time has passed."""
@@ -167,7 +173,8 @@ class HealthMonitor(QObject):
     # The complete check
 
     def _check_if_wanted(self) -> None:
-        self._check.watch(is_wanted=self._depth is Depth.COMPLETE and self._look.is_current)
+        has_its_turn = self._look.is_current and not self._gives_way
+        self._check.watch(is_wanted=self._depth is Depth.COMPLETE and has_its_turn)
 
     def _renew_check(self) -> None:
         """Check a followed cluster again. Meanwhile the last result stays, unless nobody would renew it."""

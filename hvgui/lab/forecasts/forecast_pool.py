@@ -34,6 +34,9 @@ WARM_UP_AFTER_SECONDS = 1.0
 WORKERS = 2
 """Maximum processes. The second starts only if a past state or a plan is needed while a forecast is running."""
 
+_MAX_LENT_VMS = 1000
+"""Simulating more would keep forecasts waiting for longer than another process takes to start."""
+
 _T = TypeVar("_T")
 _Data = TypeVar("_Data")
 Work = Callable[[bytes, Callable[[float], None]], _T]
@@ -85,6 +88,10 @@ class ForecastPool:
     def are_in_processes(self) -> bool:
         """Return whether forecasts come from separate processes. False before the first one."""
         return self._worker_pool is not None and self._worker_pool.uses_processes
+
+    def runs_to_lend(self, vm_count: int) -> int:
+        """Return how many simulations with so many VMs it takes over from work that would have to start a process."""
+        return _MAX_LENT_VMS // max(1, vm_count) if self.are_in_processes else 0
 
     def warm_up(self, after_seconds: float = WARM_UP_AFTER_SECONDS) -> None:
         """Start the process soon, so that the first forecast is fast."""

@@ -41,8 +41,6 @@ from hvgui.lab.workers.process_pool import ProgressCallback, WorkerPool, pool_si
 from hvgui.lab.workers.progress import RemoteCalculation
 
 _Calculate = Callable[[bytes, Job], RemoteCalculation[object]]
-_MAX_VMS_BESIDE_FORECASTS = 1000
-"""The night of a larger cluster would keep forecasts waiting for longer than a process takes to start."""
 _JOBS_OF_FIRST_RESULT = 2
 """Running to the window's start, and the night itself. An estimate comes on top."""
 _SHARES = {Stage.FIRST_RUN: 0.3, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.35, Stage.RISKS: 0.1, Stage.SHORTCUTS: 0.2}
@@ -255,13 +253,13 @@ class PlanRunner:
     def _plan(self, planning: PlanInProgress, world: World) -> MaintenanceForecast:
         if planning.is_called_off:
             raise PlanCanceledError
-        can_borrow = self._pool is None and len(world.cluster.vms) <= _MAX_VMS_BESIDE_FORECASTS
+        is_first_plan = self._pool is None
         if self._pool is None:
             self._pool = WorkerPool(self._workers, is_low_priority=True, closed_error=PlanCanceledError)
         pool = self._pool
         # While the plan's own processes start, that of the forecasts calculates the first result.
         running_pool = None
-        if can_borrow and self._forecasts is not None and self._forecasts.are_in_processes:
+        if is_first_plan and self._forecasts is not None and self._forecasts.runs_to_lend(len(world.cluster.vms)):
             running_pool = self._forecasts
 
         job_numbers = itertools.count(1)

@@ -119,7 +119,7 @@ class QuestionsOnCopies(ABC):
         """
         from hvgui.lab.what_if.background import StudyRunner  # noqa: PLC0415  a lab opens without it
 
-        self._study_runner = self._study_runner or StudyRunner()
+        self._study_runner = self._study_runner or StudyRunner(forecasts=self._pool)
         return self._study_runner.begin(self._forked(), cases, like)
 
     def first_look(self) -> Future[HealthReport]:
@@ -167,7 +167,7 @@ class QuestionsOnCopies(ABC):
         return self._track(self._options.ask(self._world_of_options, work))
 
     def finished_option(self, question: CapacityQuestion, row: CapacityOption) -> Future[CapacityOption]:
-        """Return one of the newest options with its patch night. A newer call cancels an older one.
+        """Return one of the newest options with its figures, or else its patch night. A newer call cancels an older.
 
         All nights start from the state of their rows, so that they can be compared although the clock runs on.
         """

@@ -1,7 +1,8 @@
 """Runs what-if analyses for the window, one at a time, and returns each result as soon as it's there.
 
-The processes belong to one study and end with it, because between studies they would only use memory. If no process is
-available, a thread runs the remaining trials, pausing as the engine does.
+The first trials run in the process of the forecasts, because starting one takes longer than all of a small study. The
+processes for the rest belong to one study and end with it, because between studies they would only use memory. If no
+process is available, a thread runs the remaining trials, pausing as the engine does.
 """
 
 from __future__ import annotations
@@ -22,12 +23,14 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
+from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
 from hvgui.lab.what_if.analysis import report_of
-from hvgui.lab.what_if.trial import remaining_capacity, run_trial
+from hvgui.lab.what_if.trial import remaining_capacity, remaining_capacity_from_state, run_trial, run_trial_from_state
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.lab.workers.pacing import DutyCycle
-from hvgui.lab.workers.process_pool import WorkerPool, between_steps, pool_size, worker_data
+from hvgui.lab.workers.process_pool import ProgressCallback, WorkerPool, between_steps, pool_size, worker_data
+from hvgui.lab.workers.progress import RemoteCalculation
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 MAX_WORKERS = 8
@@ -90,11 +93,6 @@ class Study:
         """Return the numbers of the cases that haven't been tried yet."""
         return {number: case for number, case in enumerate(self.cases) if number not in self._outcomes}
 
-    @property
-    def has_room(self) -> bool:
-        """Return whether the remaining capacity has been calculated."""
-        return self._room is not None
-
     def take_room(self, room: RoomLeft | None) -> None:
         """Record the remaining capacity."""
         self._room = room
@@ -129,7 +127,9 @@ class Study:
 class StudyRunner:
     """Runs analyses. A newer one cancels the one before. Any thread may call it."""
 
-    def __init__(self, workers: int | None = None) -> None:
+    def __init__(self, workers: int | None = None, forecasts: ForecastPool | None = None) -> None:
+        """`forecasts`: a pool whose process runs already."""
+        self._forecasts = forecasts
         self._workers = pool_size(workers or min(MAX_WORKERS, os.cpu_count() or 1))
         self._lock = threading.Lock()
         self._newest: Study | None = None
@@ -178,10 +178,20 @@ class StudyRunner:
         try:
             data = encoded(world, lambda: study.is_called_off)
             if data is not None:
-                _run_trials(world, data, study, min(self._workers, len(study.cases) + 1))
+                self._run(world, data, study)
             study.end(world)
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             fail_future(study.answer, error)
+
+    def _run(self, world: World, data: bytes, study: Study) -> None:
+        forecasts = self._forecasts
+        if forecasts is not None and (lent_runs := forecasts.runs_to_lend(len(world.cluster.vms))):
+            _run_first_trials(forecasts, data, study, lent_runs)
+            if not study.left and not study.is_called_off:
+                _find_room(forecasts, data, study)
+                return
+        if not study.is_called_off:
+            _run_trials(world, data, study, min(self._workers, len(study.left) + 1))
 
 
 def encoded(world: World, is_canceled: Callable[[], bool]) -> bytes | None:
@@ -193,6 +203,32 @@ def encoded(world: World, is_canceled: Callable[[], bool]) -> bytes | None:
             return None
         duty()
     return data
+
+
+def _run_first_trials(forecasts: ForecastPool, data: bytes, study: Study, count: int) -> None:
+    for number, case in enumerate(study.cases[:count]):
+        trial = forecasts.beside(partial(_timed_trial_from_state, case=case), data)
+        if not _has_finished(trial, study):
+            return
+        outcome, seconds = trial.future.result()
+        study.time(number, seconds)
+        study.take(number, outcome)
+
+
+def _find_room(forecasts: ForecastPool, data: bytes, study: Study) -> None:
+    room = forecasts.beside(partial(remaining_capacity_from_state, like=study.like), data)
+    if _has_finished(room, study):
+        study.take_room(room.future.result())
+
+
+def _has_finished(calculation: RemoteCalculation[Any], study: Study) -> bool:
+    """Wait for a calculation. If the study is canceled first, cancel it too and return False."""
+    calculation.future.add_done_callback(study.hear)
+    if study.wait() is None:
+        calculation.cancel()
+        calculation.future.cancel()
+        return False
+    return True
 
 
 def _run_trials(world: World, data: bytes, study: Study, workers: int) -> None:
@@ -246,6 +282,13 @@ def _timed_trial(case: WhatIfCase) -> tuple[WhatIfOutcome, float]:
     world, verdicts = _world_of_worker()
     began = time.perf_counter()
     return with_verdict(verdicts, run_trial(world, case, between_steps)), time.perf_counter() - began
+
+
+def _timed_trial_from_state(
+    data: bytes, on_progress: ProgressCallback, *, case: WhatIfCase
+) -> tuple[WhatIfOutcome, float]:
+    began = time.perf_counter()
+    return run_trial_from_state(data, on_progress, case=case), time.perf_counter() - began
 
 
 def _remaining_capacity(like: VmId | None) -> RoomLeft | None:

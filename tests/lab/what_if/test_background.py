@@ -89,6 +89,26 @@ def test_session_study_matches_a_standalone_study(session: Session, record: Clus
 
 
 @pytest.mark.thorough
+@pytest.mark.parametrize(("lent_runs", "own_pools"), [(100, 0), (2, 1)])
+def test_first_trials_wait_for_no_process_to_start(
+    session: Session, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch, lent_runs: int, own_pools: int
+) -> None:
+    done_before_start: list[int] = []
+    run_trials = background._run_trials
+
+    def start_processes(world: World, data: bytes, study: Study, workers: int) -> None:
+        done_before_start.append(study.done)
+        run_trials(world, data, study, workers)
+
+    monkeypatch.setattr(background, "_run_trials", start_processes)
+    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool._MAX_LENT_VMS", lent_runs * len(record.vms))
+    session.room_left().result(PATIENCE_SECONDS)
+    cases = cases_of(Cluster(record))
+    assert session.study(cases).answer.result(PATIENCE_SECONDS) == run_study(new_world(record, 3), cases)
+    assert done_before_start == [lent_runs] * own_pools
+
+
+@pytest.mark.thorough
 def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, record: ClusterRecord) -> None:
     session.set_speed(500.0)
     session.play()
@@ -109,7 +129,10 @@ def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, re
 
 @pytest.mark.thorough
 @pytest.mark.usefixtures("held")
-def test_cancel_returns_partial_results(session: Session, record: ClusterRecord) -> None:
+@pytest.mark.parametrize("has_forecast_process", [False, True])
+def test_cancel_returns_partial_results(session: Session, record: ClusterRecord, has_forecast_process: bool) -> None:
+    if has_forecast_process:
+        session.room_left().result(PATIENCE_SECONDS)
     cases = cases_of(Cluster(record), 2)
     running = session.study(cases)
     until(lambda: running.done >= 3)

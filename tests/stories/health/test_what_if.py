@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 from collections.abc import Callable, Iterator
+from concurrent.futures import Future
 from pathlib import Path
 
 import pytest
@@ -21,11 +22,13 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.failures.dialog import FailureDialog
+from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.features.health.what_if.cases import CaseKind
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.worker_thread import FileWork
+from hvgui.requests.health.report import HealthReport
 from hvgui.requests.nodes.failures import CrashNode
 from less_knowledge import OMISSIONS
 from pool_labs import pool_record
@@ -241,3 +244,24 @@ def test_cancel_keeps_the_results_and_leaving_ends_the_work(qtbot: QtBot, furnis
     qtbot.waitUntil(lambda: bool(panel.run.cases))
     app.window.services.open_sample("article-lab")
     qtbot.waitUntil(lambda: app.window.findChild(WhatIfPanel) is None)
+
+
+@pytest.mark.thorough
+def test_check_of_the_hidden_findings_waits_for_what_if(
+    qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    app = furnished(small_record(tuple(small_vm(number, number % 3) for number in range(6)), nodes=3))
+    checks: list[Future[HealthReport]] = []
+    monkeypatch.setattr(app.session, "check_health", lambda: checks.append(Future()) or checks[-1])
+    run_command(app, "cluster.health")
+    qtbot.waitUntil(lambda: len(checks) == 1)
+    page = app.window.panes.details.health.page
+
+    page.open_what_if()
+    assert [check.cancelled() for check in checks] == [True]
+    _answer(qtbot, page.what_if)
+    assert [check.cancelled() for check in checks] == [True, False]
+
+    page.what_if.run.start()
+    page.show_part(HealthPart.FINDINGS)
+    assert [check.cancelled() for check in checks] == [True, True, False]

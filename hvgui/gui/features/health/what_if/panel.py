@@ -267,6 +267,7 @@ class WhatIfPanel(ScrollArea):
 
     def _show_controls(self) -> None:
         run = self.run
+        self._health.give_way(is_needed=run.is_busy and self.isVisible())
         self.controls.follow_kind()
         self.export.follow_run()
         why_not_try = self._context.past_reason
@@ -305,4 +306,5 @@ class WhatIfPanel(ScrollArea):
         super().hideEvent(event)
         if not event.spontaneous():
             self.run.watch(is_wanted=False)
+            self._health.give_way(is_needed=False)
             self.picture.list.keep_settings()
