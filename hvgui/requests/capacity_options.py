@@ -93,7 +93,7 @@ class CapacityOption(msgspec.Struct, frozen=True):
     resources: tuple[CapacityResource, ...] = ()
     """The report's resources after the change, with the same kinds and names. The chart draws `line` and `limit`."""
     night_seconds: float | None = None
-    """The length of a patch night. None: it can't be completed, or wasn't simulated; a note says which."""
+    """The length of a patch night. None: it stops, wasn't simulated, or facts weren't read. A note says which."""
     licenses: CoreLicenses | None = None
     stages: tuple[tuple[Request, ...], ...] = ()
     """The requests that apply it. A replacement and many new nodes have several stages, which wait for each other."""

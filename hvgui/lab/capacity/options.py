@@ -16,6 +16,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     are_times_assumed,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.gaps import gap_clause
 from hvgui.cluster.rules.licenses import core_licenses
 from hvgui.cluster.rules.volume_space import NEARLY_FULL
 from hvgui.cluster.values.calendar import MONTH_DAYS, format_month
@@ -51,6 +52,7 @@ from hvgui.requests.capacity_options import (
 )
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MEMORY_SIZES_GIB = (16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048, 3072, 4096, 6144, 8192)
 _MAX_DRIVES_PER_NODE = 24
@@ -58,6 +60,8 @@ _MAX_NEW_VMS = 8_000
 _USUAL_EXTENSION = 1.25
 """If no volume needs extending, the option shows the fullest one larger by this factor."""
 _NODE_RESOURCE_KINDS = ("memory", "cpu", "virtual processors")
+_SECONDS_BETWEEN_PAUSES = 3600
+"""Of simulated time. A trial can only be canceled in a pause."""
 _MAX_NODES = 64
 _MAX_NODES_WITH_POOL = 16
 _BLANK_ROWS: dict[type[OptionWish], tuple[OptionKind, str]] = {
@@ -72,9 +76,23 @@ _BLANK_ROWS: dict[type[OptionWish], tuple[OptionKind, str]] = {
 _NO_NIGHT = "A patch night wasn't simulated. Use Plan maintenance for that."
 
 
+class _StageWatch(Silent):
+    """A sink that lets the engine skip the quiet seconds of a stage, of which a pool's rebalance has a day's worth."""
+
+    ignores_progress = True
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+
+    @property
+    def every_seconds(self) -> int:
+        """Return how often to look. Only the wait for group sets can end by the clock alone, without an event."""
+        return 1 if run.starts_in_order(self._world) else _SECONDS_BETWEEN_PAUSES
+
+
 def apply_stages(world: World, stages: Iterable[Sequence[Request]], pause: Callable[[], None] = lambda: None) -> str:
     """Make the requests of each stage, and wait for their effect. Returns why one was refused, if any was."""
-    sink = Silent()
+    sink = _StageWatch(world)
 
     def is_over() -> bool:
         pause()
@@ -131,7 +149,7 @@ def option_rows(
     wishes: Sequence[OptionWish],
     on_progress: Callable[[float], None],
 ) -> tuple[CapacityOption, ...]:
-    """Like `capacity_options`, but leave what takes seconds to `finished_row`.
+    """Like `capacity_options`, but leave what is slow to `finished_row`.
 
     That is each patch night, and all of an option that gives a pool drives, over which it spreads its data for a day.
     """
@@ -149,9 +167,13 @@ def option_rows(
 def finished_row(
     world: World, question: CapacityQuestion, row: CapacityOption, pause: Callable[[], None]
 ) -> CapacityOption:
-    """Return a row of `option_rows` as `capacity_options` has it, given the same world and question."""
+    """Return a row of `option_rows` with what it lacks first: its figures, or else its patch night.
+
+    Once nothing is pending, it is the row of `capacity_options`, given the same world and question.
+    """
     trials = _Trials(world, question, pause)
-    return trials.with_night(trials.row(row.wish))
+    tried = trials.row(row.wish)
+    return tried if row.is_untried else trials.with_night(tried)
 
 
 def _all_wishes(cluster: Cluster, wishes: Sequence[OptionWish]) -> list[OptionWish | None]:
@@ -230,6 +252,9 @@ class _Trials:
             return replace(row, notes=(*row.notes, _NO_NIGHT))
         if night.stopped:
             return replace(row, notes=(*row.notes, f"A patch night stops. {night.stopped}"))
+        if gaps := FailureVerdicts(self._cluster).doubts_on_drains():
+            note = f"It isn't known how long a patch night takes, because {gap_clause(self._cluster, gaps[0])}."
+            return replace(row, notes=(*row.notes, note))
         member_count = len(changes.members_of(changed.cluster))
         if len(night.nodes) < member_count:
             row = replace(row, night_scope=f"{len(night.nodes)} of {member_count} nodes")

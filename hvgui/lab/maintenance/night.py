@@ -6,6 +6,7 @@ A `pause` is a callback that is called between the steps of a simulation. It can
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Sequence
+from functools import lru_cache
 from typing import Any, TypeVar
 
 import msgspec
@@ -26,6 +27,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.time_ranges import busy_seconds, time_range_of
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.engine import run
+from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
@@ -70,6 +72,19 @@ class _Hourly(Silent):
 
 def _no_pause() -> None:
     """Continue without a pause."""
+
+
+def start_of_nights(state: bytes) -> World:
+    """Return a saved state as a world whose copies share the work on the hours that they all go through."""
+    world = saved_world.restore(state)
+    world.expect_many_copies()
+    return world
+
+
+@lru_cache(maxsize=1)
+def kept_start(state: bytes) -> World:
+    """Return `start_of_nights`, which a worker keeps for its next job on the same state. It must not be changed."""
+    return start_of_nights(state)
 
 
 def world_at_start(

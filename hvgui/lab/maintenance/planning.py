@@ -43,7 +43,16 @@ from hvgui.lab.maintenance.choices import filled_in, node_nights, plan_title, wi
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
 from hvgui.lab.maintenance.first_estimate import first_estimate
 from hvgui.lab.maintenance.headline import headline_of
-from hvgui.lab.maintenance.night import Job, Rounds, Tried, run_night, try_seed, world_at_start
+from hvgui.lab.maintenance.night import (
+    Job,
+    Rounds,
+    Tried,
+    kept_start,
+    run_night,
+    start_of_nights,
+    try_seed,
+    world_at_start,
+)
 from hvgui.lab.maintenance.real_night import not_checked_at_night
 from hvgui.lab.maintenance.risks import with_risks
 from hvgui.lab.maintenance.shortening import with_shortcuts
@@ -294,23 +303,12 @@ def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tu
 def run_job(state: bytes, job: Job, on_progress: ProgressCallback | None = None) -> object:
     """Run a job on a saved state. `on_progress` raises if it is no longer wanted."""
     pause: Pause = between_steps if on_progress is None else partial(on_progress, 0.0)
-    return job(_restored(state), pause)
-
-
-@lru_cache(maxsize=1)
-def _restored(state: bytes) -> World:
-    return _start_of_jobs(state)
-
-
-def _start_of_jobs(state: bytes) -> World:
-    world = saved_world.restore(state)
-    world.expect_many_copies()
-    return world
+    return job(kept_start(state), pause)
 
 
 def _inline_workers() -> Workers:
     """Return what runs jobs in this thread. As in a worker process, all jobs of a state start from one world."""
-    restored = lru_cache(maxsize=1)(_start_of_jobs)
+    restored = lru_cache(maxsize=1)(start_of_nights)
 
     def run_jobs(state: bytes, jobs: Sequence[Job]) -> Results:
         world = restored(state)

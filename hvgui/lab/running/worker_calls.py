@@ -93,10 +93,11 @@ def options(
 def finished_option(
     data: bytes, on_progress: ProgressCallback, *, question: CapacityQuestion, row: CapacityOption
 ) -> CapacityOption:
-    """Return an option with all its figures and its patch night."""
+    """Return an option with its figures, or with its patch night if it has those."""
     from hvgui.lab.capacity.options import finished_row
+    from hvgui.lab.maintenance.night import kept_start
 
-    return finished_row(saved_world.restore(data), question, row, partial(on_progress, 0.0))
+    return finished_row(kept_start(data), question, row, partial(on_progress, 0.0))
 
 
 def compare_last_night(data: bytes, on_progress: ProgressCallback) -> NightComparison:

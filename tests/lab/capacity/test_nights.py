@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 
 import pytest
 
@@ -22,8 +23,10 @@ from hvgui.engine.state.world import Silent, World
 from hvgui.lab.capacity.options import apply_stages, capacity_options
 from hvgui.lab.maintenance import patch_night
 from hvgui.lab.maintenance.choices import filled_in, window_of
+from hvgui.lab.running import worker_calls
 from hvgui.lab.what_if.trial import Pause
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
+from hvgui.requests.capacity_options import CapacityOption
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -79,7 +82,17 @@ def test_each_night_is_the_whole_night_of_a_world_that_shares_nothing(
         assert [node.steps for node in night.nodes] == [node.steps for node in expected.nodes]
 
 
-def test_options_share_the_demands_of_their_day(monkeypatch: pytest.MonkeyPatch) -> None:
+def _options_of_window(world: World, question: CapacityQuestion) -> list[CapacityOption]:
+    """Return the options as a worker of the window does, which gets the saved state anew for each."""
+    rows = worker_calls.options(saved_world.snapshot(world), lambda _: None, question=question, wishes=())
+    finish = partial(worker_calls.finished_option, on_progress=lambda _: None, question=question)
+    return [finish(saved_world.snapshot(world), row=row) for row in rows]
+
+
+@pytest.mark.parametrize("options_of", [capacity_options, _options_of_window])
+def test_options_share_the_demands_of_their_day(
+    options_of: Callable[[World, CapacityQuestion], Sequence[CapacityOption]], monkeypatch: pytest.MonkeyPatch
+) -> None:
     memory_seconds: list[int] = []
 
     def counted_demands(curves: Curves, ticks: range, seed: int) -> Column:
@@ -91,8 +104,10 @@ def test_options_share_the_demands_of_their_day(monkeypatch: pytest.MonkeyPatch)
     patch_night.steps_of_patch_night(_world(), lambda: None)
     for_one_night = sum(memory_seconds)
     memory_seconds.clear()
-    assert len(capacity_options(_world(), _QUESTION)) > 2
+    options = tuple(options_of(_world(), _QUESTION))
+    assert len(options) > 2
     assert for_one_night <= sum(memory_seconds) < 2 * for_one_night
+    assert options == capacity_options(_world(), _QUESTION)
 
 
 def test_options_try_no_failures_during_their_nights(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -16,12 +16,14 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.cluster.values.ids import NodeId, VolumeId
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine import run
+from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.lab.capacity.options import apply_stages, capacity_options, finished_row, option_rows
 from hvgui.lab.capacity.report import CapacityError, capacity_report
 from hvgui.lab.capacity.right_sizing import needed_processors, percentile_95, right_sizing, shrink_requests
+from hvgui.lab.health.check import check_health
 from hvgui.requests.capacity_options import DrivesOption, MemoryOption, NewVmsOption, NodesOption, ReplacementOption
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.memory_and_processors import ResizeVm
@@ -77,8 +79,32 @@ def test_options_that_give_a_pool_drives_are_tried_after_the_rows_are_shown() ->
     rows = option_rows(world, QUESTION, (), lambda _: None)
     assert [row.title for row in rows if row.is_untried] == ["More nodes", "More drives"]
     assert not any(row.stages or row.resources for row in rows if row.is_untried)
-    finished = tuple(finished_row(world, QUESTION, row, lambda: None) for row in rows)
+    with mock.patch("hvgui.lab.capacity.options.steps_of_patch_night", side_effect=AssertionError("too early")):
+        tried = [finished_row(world, QUESTION, row, lambda: None) if row.is_untried else row for row in rows]
+    assert all(row.resources and row.is_night_pending and not row.is_untried for row in tried)
+    finished = tuple(finished_row(world, QUESTION, row, lambda: None) for row in tried)
     assert finished == capacity_options(world, QUESTION)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("has_failed_node", [False, True])
+def test_stages_skip_quiet_seconds_and_end_as_if_they_had_not(has_failed_node: bool) -> None:
+    world = Lab.new(nodes=4, vms=8, storage="direct").world
+    if has_failed_node:
+        assert run.apply(world, CrashNode(NodeId(1)), Silent()).accepted
+    wishes = (NodesOption(count=1), DrivesOption(per_node=1), ReplacementOption("xeon-gold-6430", 512 * GIB, count=4))
+    rows = [
+        finished_row(world, QUESTION, row, lambda: None)
+        for row in option_rows(world, QUESTION, wishes, lambda _: None)[-3:]
+    ]
+    pause, plain_pause = mock.Mock(), mock.Mock()
+    for row in rows:
+        skipping, plain = world.fork(), world.fork()
+        refused = apply_stages(skipping, row.stages, pause)
+        with mock.patch("hvgui.lab.capacity.options._StageWatch", return_value=Silent()):
+            assert apply_stages(plain, row.stages, plain_pause) == refused
+        assert saved_world.snapshot(skipping) == saved_world.snapshot(plain)
+    assert 0 < pause.call_count < plain_pause.call_count / 5
 
 
 def test_each_row_is_what_the_lab_shows_after_its_requests(world: World) -> None:
@@ -192,3 +218,24 @@ def test_small_saving_is_left_out_and_the_measured_use_is_shown(
     report = capacity_report(Cluster(imported(read, tmp_path).record))
     shown = [] if advised_gib is None else [f"VM0: {advised_gib} GB instead of 8 GB (it used up to 4.8 GB)"]
     assert [line.partition(",")[0].rstrip(".") for line in report.answer.details[0].lines[1:]] == shown
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("unread", ["nothing", "networks", "sharedVolumes", "hosts"])
+def test_patch_night_is_unknown_where_the_card_of_health_is(unread: str, tmp_path: Path) -> None:
+    read = inventory(vm(0), vm(1, "N2"), nodes=3)
+    read.pop(unread, None)
+    world = Lab(imported(read, tmp_path).record).world
+    card = next(card for card in check_health(world).shown_cards if card.key == "patch-night")
+    assert (card.answer == "Unknown") == (unread in ("sharedVolumes", "hosts"))
+    for option in capacity_options(world, QUESTION):
+        if not option.refused:
+            assert (option.night_seconds is None) == (card.answer == "Unknown")
+            assert any(card.detail[1:] in note for note in option.notes) == (card.answer == "Unknown")
+
+
+def test_stage_that_ends_with_the_wait_for_a_group_set_ends_in_that_second() -> None:
+    world = Lab.new(nodes=2, vms=2).world
+    with mock.patch.object(run, "starts_in_order", lambda world: world.now_ns <= 5 * NANOSECONDS):
+        assert apply_stages(world, [()]) == ""
+    assert world.now_ns == 6 * NANOSECONDS
