@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
 from PySide6.QtCore import QCoreApplication, QEvent, QObject, Signal
@@ -21,6 +21,8 @@ MAX_LINES = 9
 """Findings and details that need more lines of text scroll, so that they never push buttons off the screen."""
 
 _LINK_GAP = 24
+_MIN_FINDINGS_LINES = 3
+"""So much stays for the findings where the picture lacks room too."""
 
 
 class FittedArea(ScrollArea):
@@ -30,6 +32,8 @@ class FittedArea(ScrollArea):
         super().__init__(parent, scrolls_sideways=False)
         self._contents = contents
         self.max_lines = max_lines
+        self.max_height: int | None = None
+        """A further limit, in pixels."""
         holder = QWidget(self.viewport())
         holder.setLayout(vbox(contents, spring(0), margins=0, spacing=0))
         self.set_content(holder)
@@ -45,7 +49,10 @@ class FittedArea(ScrollArea):
         """Take the height that the contents need now."""
         contents = self._contents
         needed = max(contents.minimumHeight(), contents.heightForWidth(self.viewport().width()))
-        self.setFixedHeight(min(needed, self.max_lines * self.fontMetrics().lineSpacing()))
+        height = min(needed, self.max_lines * self.fontMetrics().lineSpacing())
+        if self.max_height is not None:
+            height = min(height, self.max_height)
+        self.setFixedHeight(height)
 
 
 class DetailLinks(QWidget):
@@ -159,6 +166,8 @@ class AnswerView(QWidget):
         super().__init__(parent)
         self.brief = Brief("")
         self._is_steady = False
+        self._picture = picture
+        self._min_picture_height: Callable[[], int] | None = None
         self.banner = MessageBanner(self, name)
         self.outcome = self.banner.outcome
         self.findings = FindingList("", f"{name} findings")
@@ -187,9 +196,25 @@ class AnswerView(QWidget):
         self.details.row.removeWidget(self.findings.more)
         self.details.row.addWidget(self.findings.more)
 
+    def keep_room_for_picture(self, min_height: Callable[[], int]) -> None:
+        """Let the findings scroll before they leave the picture less than this."""
+        self._min_picture_height = min_height
+
+    def _limit_findings(self) -> None:
+        if self._picture is None or self._min_picture_height is None:
+            return
+        area = self._findings_area
+        area.max_height = None
+        if self._picture.isVisible() and area.isVisible():
+            self.column.activate()
+            spare_height = self._picture.height() + area.height() - self._min_picture_height()
+            area.max_height = max(spare_height, _MIN_FINDINGS_LINES * self.fontMetrics().lineSpacing())
+        area.fit()
+
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Let the parent ask again: wrapped text only knows its height once it has its width."""
         super().resizeEvent(event)
+        self._limit_findings()
         if event.oldSize().width() != event.size().width():
             QCoreApplication.postEvent(self, QEvent(QEvent.Type.LayoutRequest))
 
@@ -197,6 +222,7 @@ class AnswerView(QWidget):
         """Pass a new height on to the parent's layout."""
         is_handled = super().event(event)
         if event.type() is QEvent.Type.LayoutRequest:
+            self._limit_findings()
             self.updateGeometry()
         return is_handled
 

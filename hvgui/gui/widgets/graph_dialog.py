@@ -24,6 +24,7 @@ SIZE = QSize(960, 648)
 WIDTH_FOR_CARDS = 1200
 """In a dialog of this width, the cards of four nodes fit side by side."""
 FORM_WIDTH = 340
+_MIN_GRAPH_HEIGHT = 200
 _FORM_MARGIN = 24
 _REDRAW_MS = 100
 _LINE_HEIGHT = 14
@@ -94,6 +95,11 @@ class GraphDialog(SecondaryWindow):
         else:
             self.resize(self.opening_size)
         shrink_to_screen(self)
+
+    def keep_room_for(self, graph: QWidget, picture: QWidget) -> None:
+        """Keep the main graph large, and the picture that has it whole. Many findings then scroll instead."""
+        graph.setMinimumHeight(_MIN_GRAPH_HEIGHT)
+        self.answer.keep_room_for_picture(lambda: picture.minimumSizeHint().height())
 
     def adopt(self, page: Page, answer: AnswerView) -> None:
         """Give a page and its answer their final parents and their style, so that `replace_contents` needn't."""

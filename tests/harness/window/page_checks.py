@@ -55,7 +55,8 @@ def overflows(page: QWidget) -> Iterator[str]:
             yield f"{_name(part)} sticks out of {_name(parent)}"
 
 
-def _height_in_sight(widget: QWidget) -> int:
+def height_in_sight(widget: QWidget) -> int:
+    """Return how much of a widget isn't scrolled away or cut off."""
     area = QRect(widget.mapToGlobal(QPoint()), widget.size())
     for ancestor in _ancestors(widget):
         area &= QRect(ancestor.mapToGlobal(QPoint()), ancestor.size())
@@ -66,10 +67,10 @@ def small_picture(page: QWidget) -> Iterator[str]:
     """Yield the page's largest picture or graph if too little of it is in sight. Those on cards don't count."""
     pictures = [part for part in _shown(page) if isinstance(part, PaintedChart | Chart)]
     pictures = [part for part in pictures if not any(isinstance(above, GraphCard) for above in _ancestors(part))]
-    largest = max(pictures, key=_height_in_sight, default=None)
+    largest = max(pictures, key=height_in_sight, default=None)
     if largest is None:
         return
-    height = _height_in_sight(largest) - getattr(largest, "axes_height", 0)
+    height = height_in_sight(largest) - getattr(largest, "axes_height", 0)
     if height < MIN_PICTURE_PIXELS:
         yield f"{_name(largest)} is only {height} pixels high"
 

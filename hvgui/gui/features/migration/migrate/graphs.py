@@ -237,6 +237,10 @@ class MigrationGraphs(QWidget):
             self.buttons[self.memory].setChecked(True)
         self._arrange()
 
+    def height_for_two(self) -> int:
+        """Return the height in which neither the passes nor the graph below them is squeezed."""
+        return self.passes.height_for(_MIN_PASSES_HEIGHT) + _SPACING + _GRAPH_HEIGHT
+
     def minimumSizeHint(self) -> QSize:
         return self.passes.minimumSize()
 

@@ -30,6 +30,7 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
         self.form = form
         self.graphs = graphs
         super().__init__(context, job, form, PictureArea(self.graphs))
+        self.keep_room_for(graphs.chart, graphs)
         self.buttons.reserve_width([tr(RESTART_TEXT)])
         form.edited.connect(job.start_over)
         form.trial.tried.connect(job.start_over)

@@ -39,6 +39,7 @@ class AddDiskDialog(JobDialog[AddDiskJob]):
 
     def __init__(self, context: CommandContext, job: AddDiskJob, form: AddDiskForm, graphs: AddDiskGraphs) -> None:
         super().__init__(context, job, form, PictureArea(graphs))
+        self.keep_room_for(graphs.graph.chart, graphs)
         self.form = form
         self.graphs = graphs
         graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
