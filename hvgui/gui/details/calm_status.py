@@ -114,7 +114,11 @@ class CalmStatus(QObject):
 
     def _with_forecast(self, ref: Ref, state: str) -> Status:
         forecast = self.forecast.of(ref)
-        return calm(state, joined(sentence(forecast.verdict), forecast.why), forecast.tone)
+        status = calm(state, joined(sentence(forecast.verdict), forecast.why), forecast.tone)
+        if not forecast.remarks:
+            return status
+        # The line has the color of the verdict. Its details show each remark in its own.
+        return replace(status, summary=status.words, findings=forecast.remarks)
 
 
 def _first_steps() -> Status:

@@ -12,6 +12,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     Failure,
@@ -51,6 +52,8 @@ class FailureText(NamedTuple):
     tone: Rating
     verdict: str
     why: str
+    remarks: tuple[Remark, ...] = ()
+    """What doesn't count in the verdict, and so has a color of its own."""
 
 
 def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
@@ -122,7 +125,6 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         doubt,
         tr("It has no network there.") if fate.is_cut_off else "",
         tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
-        _low_on_memory(fate.node, outcome),
         lost if fate.connections_lost else "",
     )
     title = tr("If {node} fails, the VM restarts on {target} in {span}", node=node, target=target, span=span)
@@ -130,7 +132,7 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         title = tr("The cluster can't sustain a failure of {node}, and the VM may not restart", node=node)
     elif is_lost:
         title = tr("{restart}, but {harm}", restart=title, harm=harm)
-    return FailureText(verdict.rating, title, " ".join(filter(None, why_parts)))
+    return FailureText(verdict.rating, title, " ".join(filter(None, why_parts)), _low_on_memory(fate.node, outcome))
 
 
 def _doubt_on_restart(cluster: Cluster, vm: VirtualMachine, verdict: FailureVerdict) -> str:
@@ -152,9 +154,10 @@ def _verdict_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureVerdict:
     return verdict_of_trial(verdicts, outcome, verdicts.loss_of(Failure(outcome.case.nodes)))
 
 
-def _low_on_memory(node: NodeId, outcome: WhatIfOutcome) -> str:
+def _low_on_memory(node: NodeId, outcome: WhatIfOutcome) -> tuple[Remark, ...]:
+    """A failover fills one node before it turns to the next, so a full node is no reason against a green verdict."""
     troubles = (trouble for trouble in outcome.troubles if trouble.node == node and trouble.aspect is Aspect.MEMORY)
-    return " ".join(trouble.forecast for trouble in troubles)
+    return tuple(Remark(trouble.rating, trouble.forecast) for trouble in troubles)
 
 
 def _unknown(node: str, why: str) -> FailureText:

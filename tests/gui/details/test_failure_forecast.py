@@ -10,14 +10,16 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Unwatched
-from hvgui.gui.details.failure_forecast import FailureForecast, failure_forecast_of, node_forecast_of
-from hvgui.gui.model.objects import node_ref
+from hvgui.gui.details.calm_status import CalmStatus
+from hvgui.gui.details.failure_forecast import FailureForecast, FailureText, failure_forecast_of, node_forecast_of
+from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.nodes.failures import CrashNode
 from small_cluster import small_record, small_vm
@@ -51,14 +53,27 @@ def test_pages_name_the_vm_that_no_node_can_host() -> None:
 
 
 @pytest.mark.parametrize(("gigabytes", "is_low"), [(4, False), (15, True)])
-def test_restart_on_a_node_that_is_then_low_on_memory_says_so(gigabytes: int, is_low: bool) -> None:
+def test_restart_on_a_node_that_is_then_low_on_memory_has_its_own_remark(gigabytes: int, is_low: bool) -> None:
     vms = (small_vm(0, 0, gigabytes=14), small_vm(1, 1, gigabytes=gigabytes))
     world = new_world(small_record(vms, 2, PROFILES["2022"]), 3)
 
     card = failure_forecast_of(world.cluster, vms[0], run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vms[0].owner,))))
 
     assert card.tone is Rating.GOOD
-    assert ("low on memory" in card.why) is is_low
+    assert "low on memory" not in card.why
+    assert [remark.rating for remark in card.remarks if "low on memory" in remark.text] == [Rating.WARNING] * is_low
+
+
+def test_green_line_leaves_an_amber_remark_to_its_details(office_facts, monkeypatch) -> None:
+    remark = Remark(Rating.WARNING, "NODE2 will be low on memory.")
+    calm = CalmStatus(office_facts, office_facts)
+    monkeypatch.setattr(calm.forecast, "of", lambda _ref: FailureText(Rating.GOOD, "The VM restarts", "", (remark,)))
+    vm = next(vm for vm in office_facts.cluster.vms.values() if vm.is_running)
+
+    status = calm.of(vm_ref(vm.id))
+
+    assert (status.tone, status.findings) == (Rating.GOOD, (remark,))
+    assert status.summary.endswith("The VM restarts.")
 
 
 def test_unaffected_vm_says_what_its_forecast_waits_for_after_a_crash() -> None:

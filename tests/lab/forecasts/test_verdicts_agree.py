@@ -425,7 +425,7 @@ def test_every_verdict_says_that_a_pool_is_not_simulated() -> None:
         *((one.message, forecast_tone(one)) for one in forecasts),
         (report.conclusion, _worst_value(report).rating),
         plan_verdict(cluster, lab.balance_plan()),
-        failure_forecast_of(cluster, cluster.vms[VmId(0)], report.outcomes[0])[::-2],
+        failure_forecast_of(cluster, cluster.vms[VmId(0)], report.outcomes[0])[2::-2],
         *((one.why, one.tone) for one in overview_verdicts(cluster, None)[:1]),
     )
     assert all(POOL_NOT_SIMULATED in words or "the storage pool isn't simulated" in words for words, _ in verdicts)
