@@ -162,6 +162,21 @@ def places_of(cluster: Cluster, disks: Iterable[VirtualDisk]) -> list[StoragePla
     return list(dict.fromkeys(StoragePlace.of(cluster, disk) for disk in disks))
 
 
+def vms_sharing_room(cluster: Cluster, places: Iterable[StoragePlace]) -> set[VmId]:
+    """Return the VMs that can use what becomes free in these places. Thin volumes share the room of their pool."""
+    sharing = set(places)
+    thin_places = thin_volume_places(cluster)
+    if not sharing.isdisjoint(thin_places):
+        sharing.update(thin_places)
+    return {vm for place in sharing for vm in place.vms_in(cluster)}
+
+
+def thin_volume_places(cluster: Cluster) -> list[StoragePlace]:
+    """Return the volumes that take space of the pool as they fill."""
+    volumes = cluster.volumes.values()
+    return [StoragePlace(volume.id) for volume in volumes if cluster.pool.thin_volume(volume.lun) is not None]
+
+
 def memory_file_place(cluster: Cluster, vm: VirtualMachine) -> StoragePlace | None:
     """Return where a VM has its memory file. None: it has no virtual disk."""
     first = first_virtual_disk(vm)

@@ -156,14 +156,14 @@ class JobDialog(GraphDialog, Generic[J]):
         if self._full_place is not None:
             return extending(self.job.cluster, self._full_place)
         view = self.context.cluster_view
-        if not self.job.makes_room or view is None:
+        if not self.job.freed_places() or view is None:
             return self.job.next_step()
         harm = self.job.harm() or NO_HARM
         short_of_room = {entry.vm for entry in harm.vms if entry.kind.is_from_before}
         basis = (self.job.ended_ns, self.job.draft.requests, len(view.incidents.unavailable), short_of_room)
         if basis != self._resuming_basis:
             self._resuming_basis = basis
-            candidates = (vm for vm in view.incidents.unavailable if vm not in short_of_room)
+            candidates = self.job.helped_vms().intersection(view.incidents.unavailable) - short_of_room
             self._resuming = resuming_vms(self.job.cluster, candidates)
         return self._resuming
 

@@ -16,7 +16,7 @@ from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.volume_space import StoragePlace, vms_sharing_room
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.jobs.backend import Backend
@@ -64,8 +64,6 @@ class Job(QObject, Generic[D]):
     cancel_text: ClassVar[str]
     again_text: ClassVar[str]
     """The plain button that leads from the result back to the form."""
-    makes_room: ClassVar[bool] = False
-    """Whether it may give paused VMs the space that they lack. Its next step is then to resume them."""
     starts_clock: ClassVar[bool] = True
     """Whether sending it starts a paused clock."""
     creates_vms: ClassVar[bool] = False
@@ -194,6 +192,17 @@ class Job(QObject, Generic[D]):
     def relieved_place(self) -> StoragePlace | None:
         """The place in which it's meant to make room. Its answer counts the VMs that are paused there."""
         return None
+
+    def freed_places(self) -> list[StoragePlace]:
+        """Return where it may make room. Its next step is then to resume the VMs that were paused there."""
+        return []
+
+    def helped_vms(self) -> frozenset[VmId]:
+        """Return the VMs to which it may give the space that they lack. Its own may have left their place."""
+        places = self.freed_places()
+        if not places:
+            return frozenset()
+        return frozenset(vms_sharing_room(self.cluster, places).union(self.vms))
 
     def can_be_repeated(self) -> bool:
         """Return whether its form has anything left to offer after its end."""

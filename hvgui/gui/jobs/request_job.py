@@ -163,7 +163,7 @@ class RequestJob(Job[Draft]):
                 self.vms,
                 assesses=bool(requests),
                 relieved=self.relieved_place,
-                makes_room=self.makes_room,
+                helped=self.helped_vms(),
             )
         if self.phase is JobPhase.RUNNING and self.backend.is_simulated:
             works = (*(part.work for part in self.parts), *self.later_tasks())

@@ -103,7 +103,7 @@ class SentHarm(QObject):
         works = [part.work for part in self._job.parts if part.work is not None]
         awaited = tuple(work.id for work in (*works, *self._job.running_tasks()))
         question = PreviewQuestion((), (), min_seconds=0.0, seconds_after=0.0, awaited=awaited, finds_harm=True)
-        question = replace(question, relieved=self._job.relieved_place, makes_room=self._job.makes_room)
+        question = replace(question, relieved=self._job.relieved_place, helped=self._job.helped_vms())
         return self._job.bridge.session.preview(question)
 
     def _on_answer(self, preview: Preview) -> None:

@@ -110,8 +110,8 @@ class PreviewQuestion(msgspec.Struct, frozen=True):
     """Whether the answer has its `harm` although there are no requests."""
     relieved: StoragePlace | None = None
     """The place in which the requests are meant to make room. Its paused VMs count in the `harm`."""
-    makes_room: bool = False
-    """Whether they may make room anywhere. Paused VMs that get too little of it count in the `harm`."""
+    helped: frozenset[VmId] = frozenset()
+    """The VMs for which they may make room. Paused ones that get too little of it count in the `harm`."""
 
 
 class Preview(msgspec.Struct, frozen=True, eq=False):
@@ -379,8 +379,8 @@ class _Trial:
         if question.requests or question.finds_harm:
             self._harm_watch = HarmWatch(fork, (*question.requests, *question.then))
         self._relief = None
-        if question.makes_room or question.relieved is not None:
-            self._relief = PausedVmsTrial(fork.cluster, question.relieved)
+        if question.helped or question.relieved is not None:
+            self._relief = PausedVmsTrial(fork.cluster, question.relieved, question.helped)
 
     def carry_out(self) -> tuple[Problem, ...] | None:
         """Make all requests and wait for their end. Return why one was refused, or None."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -26,13 +26,14 @@ from hvgui.requests.vms.lifecycle import ResumeVm
 class PausedVmsTrial:
     """Make it before the requests, and call `note_end` as soon as they have ended.
 
-    It tries all paused VMs that have room by then. Those that still have none only count in `place`, for which the
-    requests are meant.
+    It tries the paused VMs in `place`, for which the requests are meant, and among `helped`. Those that still have no
+    room only count in `place`. Other paused VMs don't count at all, because the requests change nothing for them.
     """
 
-    def __init__(self, cluster: Cluster, place: StoragePlace | None) -> None:
-        self._paused = sorted(vm.id for vm in cluster.vms.values() if _is_paused_for_space(cluster, vm))
+    def __init__(self, cluster: Cluster, place: StoragePlace | None, helped: Iterable[VmId]) -> None:
         self._meant = set() if place is None else set(place.vms_in(cluster))
+        concerned = (cluster.vms[vm] for vm in self._meant.union(helped) if vm in cluster.vms)
+        self._paused = sorted(vm.id for vm in concerned if _is_paused_for_space(cluster, vm))
         self._trial: World | None = None
 
     def note_end(self, world: World) -> None:

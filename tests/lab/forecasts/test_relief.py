@@ -56,8 +56,17 @@ def test_paused_vm_of_another_volume_is_not_counted():
     assert _harm(_paused_world(), ExtendVolume(VOLUME2, 2 * TIB), VOLUME2).rating is Rating.GOOD
 
 
+@pytest.mark.parametrize("size_bytes", [TIB + GIB, 2 * TIB])
+def test_paused_vm_of_another_volume_is_not_tried_when_it_has_room(size_bytes):
+    world = _paused_world()
+    assert run.apply(world, ExtendVolume(VOLUME1, size_bytes), Silent()).accepted
+    harm = _harm(world, ExtendVolume(VOLUME2, 2 * TIB), VOLUME2)
+    assert (harm.rating, harm.resumable) == (Rating.GOOD, ())
+
+
 def _harm_of_any_job(world, request):
-    return preview(world, PreviewQuestion((request,), (), min_seconds=0.0, seconds_after=0.0, makes_room=True)).harm
+    question = PreviewQuestion((request,), (), min_seconds=0.0, seconds_after=0.0, helped=frozenset(world.cluster.vms))
+    return preview(world, question).harm
 
 
 def test_job_that_names_no_place_is_tried_the_same_way():

@@ -18,7 +18,7 @@ from hvgui.requests.storage.extend_volume import ExtendVolume
 from live_dialogs import blue_buttons
 from newcomer import Newcomer
 from space_labs import cluster_with, guest_of
-from storage_labs import VOLUME1
+from storage_labs import VOLUME1, VOLUME2
 from user_actions import run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
@@ -75,6 +75,22 @@ def test_move_only_offers_to_resume_a_vm_for_which_it_frees_enough(qtbot, furnis
     qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.RUNNING)
     user.skips_until(lambda: dialog.job.phase is JobPhase.DONE, 60)
     qtbot.waitUntil(lambda: blue_buttons(dialog) == [next_step])
+
+
+def test_extension_neither_counts_nor_resumes_a_paused_vm_of_another_volume(qtbot, furnished):
+    user = Newcomer(qtbot, furnished(cluster_with(guest_of(0, 1023, growth=20.0 * MIB)).record()))
+    user.holds_clock()
+    user.skips_to(130 * NANOSECONDS)
+    user.bridge.submit(ExtendVolume(VOLUME1, TIB + GIB))
+    user.until(lambda: user.cluster.volumes[VOLUME1].size_bytes > TIB)
+    user.holds_clock()
+    dialog = _opened(user.app, Ref(Kind.VOLUME, VOLUME2), "volume.extend")
+    _until_answer(qtbot, dialog, Rating.GOOD, "Volume2")
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
+    _until_answer(qtbot, dialog, Rating.GOOD, "Volume2")
+    assert user.vm("VM00").lacks_room
+    assert "Resume VM00" not in blue_buttons(dialog)
 
 
 def test_space_of_a_san_is_only_counted_and_an_unread_size_is_gray(qtbot, furnished, tmp_path):

@@ -76,7 +76,6 @@ class ExtendJob(RequestJob):
     operation_requests = ("extend-volume", "extend-lun")
     send_text = "E&xtend"
     again_text = "E&xtend again"
-    makes_room = True
 
     def __init__(self, bridge: Bridge, ref: Ref) -> None:
         super().__init__(bridge)
@@ -142,6 +141,9 @@ class ExtendJob(RequestJob):
     @property
     def relieved_place(self) -> StoragePlace:
         return self.place
+
+    def freed_places(self) -> list[StoragePlace]:
+        return [self.place]
 
     def can_be_repeated(self) -> bool:
         """If the space is still too little, the main button does that."""

@@ -74,7 +74,6 @@ class MoveStorageJob(RequestJob):
     send_text = "&Move"
     cancel_text = "Ca&ncel moving"
     again_text = "&Move again"
-    makes_room = True
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = (), source: StoragePlace | None = None) -> None:
         """`source`: the volume that the moves are meant to relieve."""
@@ -100,6 +99,9 @@ class MoveStorageJob(RequestJob):
         reserved = [StoragePlace(volume) for task in tasks for volume, _ in task.moving_in]
         vms = [self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms]
         return reserved or [StoragePlace.of(self.cluster, disk) for vm in vms[:1] for disk in vm.disks[:1]]
+
+    def freed_places(self) -> list[StoragePlace]:
+        return list(self.moved.leaving)
 
     def memory_bytes_bound_for(self, target: StoragePlace) -> int:
         """Return the size of the memory files that have yet to get there. They aren't copied, but created."""

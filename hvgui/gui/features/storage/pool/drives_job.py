@@ -15,6 +15,7 @@ from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.pool_capacity import usable_bytes, usual_resiliency, with_new_drives
 from hvgui.cluster.rules.pool_health import RepairProgress, copy_progress, repair_progress, why_unhealthy
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.volume_space import StoragePlace, thin_volume_places
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
@@ -43,7 +44,6 @@ class DrivesJob(RequestJob):
     operation_requests = ("add-drives", "replace-drive", *_COPYING)
     send_text = "&Add drives"
     again_text = "&Back to the form"
-    makes_room = True
     replaced: tuple[Ref, ...] = ()
     """The drives to replace. Without any, it adds drives."""
     new_drives: tuple[Drive, ...] = ()
@@ -121,9 +121,12 @@ class DrivesJob(RequestJob):
         if left_bytes := self._progress.left_bytes:
             self.bytes_left.add(self.now_seconds, left_bytes, waits_until_seconds=self.now_seconds + wait_seconds)
 
+    def freed_places(self) -> list[StoragePlace]:
+        return thin_volume_places(self.cluster)
+
     def question(self) -> PreviewQuestion | None:
         if self.phase is JobPhase.DRAFTING:
-            return PreviewQuestion(self.draft.requests, (PoolBytesLeft(),), makes_room=self.makes_room)
+            return PreviewQuestion(self.draft.requests, (PoolBytesLeft(),), helped=self.helped_vms())
         if self.phase is JobPhase.RUNNING:
             return PreviewQuestion((), (PoolBytesLeft(),))
         return None

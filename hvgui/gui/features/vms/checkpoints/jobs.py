@@ -397,7 +397,6 @@ class DeleteCheckpointJob(CheckpointJob):
     send_text = "&Delete"
     cancel_text = "Ca&ncel merging"
     again_text = "&Delete another"
-    makes_room = True
     with_subtree = False
     """What the form begins with."""
 
@@ -415,6 +414,10 @@ class DeleteCheckpointJob(CheckpointJob):
     @property
     def chip_title(self) -> str:
         return tr("Merge snapshots {vm}", vm=self.parts[0].vm_name)
+
+    def freed_places(self) -> list[StoragePlace]:
+        vms = (self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms)
+        return places_of(self.cluster, (disk for vm in vms for disk in vm.disks))
 
     def phase_of_parts(self) -> JobPhase:
         phase = super().phase_of_parts()
