@@ -10,7 +10,6 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
 from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.harm import NO_HARM, harm_of_outages
@@ -39,11 +38,12 @@ from hvgui.gui.details.status import (
 )
 from hvgui.gui.jobs.finding import latest_drain, rating_of_running
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.drain_progress import DrainProgress, end_of_work_on
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.migration import ProgressStep, share_done
+from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
@@ -75,57 +75,17 @@ _STEP_SHARES = {PlanStep.WAITING: 0.0, PlanStep.INSTALLING: 0.3, PlanStep.RESTAR
 """How much of a node's bar is filled when a step begins. The drain fills it up to the installation."""
 
 
-class DrainProgress:
-    """The progress of draining some nodes."""
-
-    def __init__(self, view: ClusterView, nodes: list[Node]) -> None:
-        cluster = view.cluster
-        drains = view.incidents.log.drains
-        self.left = [vm for node in nodes for vm in _vms_to_migrate(cluster, node.id)]
-        remaining_ids = {vm.id for vm in self.left}
-        self.moved: list[Task] = []
-        for node in nodes:
-            if node.id in drains:
-                self.moved += [task for task in drains[node.id].moves.values() if task.vm not in remaining_ids]
-        self.moving = [task for node in nodes for task in _running_migrations_from(cluster, node.id)]
-        # A VM has its new owner a moment before its migration ends.
-        arriving = [
-            cluster.vms[task.vm] for task in self.moving if task.vm not in remaining_ids and task.vm in cluster.vms
-        ]
-        self.left += arriving
-        self.count = len(self.moved) + len(self.left)
-        # Migration time is roughly proportional to memory, so this tracks time more closely than a VM count.
-        sizes = {
-            task.vm: cluster.vms[task.vm].memory_bytes for task in (*self.moved, *self.moving) if task.vm in cluster.vms
-        }
-        moved_bytes = sum(sizes.get(task.vm, 0) for task in self.moved)
-        moving_bytes = sum(sizes.get(task.vm, 0) * share_done(view, task) for task in self.moving)
-        self.share = (moved_bytes + moving_bytes) / max(1, moved_bytes + sum(vm.memory_bytes for vm in self.left))
-        ends = [view.incidents.milestones().drained_ns.get(node.id) for node in nodes]
-        self.end_ns = None if None in ends else max(end_ns or 0 for end_ns in ends)
-
-    def findings(self, cluster: Cluster) -> tuple[Remark, ...]:
-        """Return how many VMs have moved, which are moving, and how many clients the remaining ones have."""
-        done = tr("{done} of {all} virtual machines have moved.", done=f"{len(self.moved):,}", all=f"{self.count:,}")
-        moving = _moving_text(cluster, self.moving)
-        count = 0
-        if counts_clients(cluster, (vm.id for vm in self.left)):
-            count = sum(vm.clients.connections for vm in self.left)
-        lost = _connections_lost(self.moved)
-        clients = counted(count, "The remaining VMs have {count} client.", "The remaining VMs have {count} clients.")
-        losses = notes(lost_connections(cluster, lost) if lost else "", rating=Rating.WARNING)
-        return (*losses, *notes(joined(done, moving), clients if count else ""))
-
-
-def _running_migrations_from(cluster: Cluster, node: NodeId) -> list[Task]:
-    outgoing = (task for task in cluster.tasks_on(node) if task.source == node)
-    return [task for task in outgoing if task.kind.is_migration and task.state is TaskState.RUNNING]
-
-
-def _vms_to_migrate(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
-    """Return the VMs that a drain has to migrate. Those that are off change their node at once."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
-    return [vm for vm in vms if vm.highly_available and (vm.state.holds_memory or vm.task is not None)]
+def _drain_findings(cluster: Cluster, drain: DrainProgress) -> tuple[Remark, ...]:
+    """Return how many VMs have moved, which are moving, and how many clients the remaining ones have."""
+    done = tr("{done} of {all} virtual machines have moved.", done=f"{len(drain.moved):,}", all=f"{drain.count:,}")
+    moving = _moving_text(cluster, drain.moving)
+    count = 0
+    if counts_clients(cluster, (vm.id for vm in drain.left)):
+        count = sum(vm.clients.connections for vm in drain.left)
+    lost = _connections_lost(drain.moved)
+    clients = counted(count, "The remaining VMs have {count} client.", "The remaining VMs have {count} clients.")
+    losses = notes(lost_connections(cluster, lost) if lost else "", rating=Rating.WARNING)
+    return (*losses, *notes(joined(done, moving), clients if count else ""))
 
 
 def _moving_text(cluster: Cluster, tasks: Iterable[Task]) -> str:
@@ -137,12 +97,6 @@ def _moving_text(cluster: Cluster, tasks: Iterable[Task]) -> str:
 
 def _connections_lost(tasks: Iterable[Task]) -> int:
     return sum(task.result.connections_lost for task in tasks if task.result is not None)
-
-
-def _end_of_work_on(view: ClusterView, nodes: list[NodeId]) -> int | None:
-    """Return when the jobs on these nodes end. A shutdown goes on after its drain."""
-    running = view.cluster.operations.running
-    return job_clock_of(view.bridge).end_ns(operation.id for operation in running if operation.node in nodes)
 
 
 def _concerns(cluster: Cluster, ref: Ref, nodes: Iterable[NodeId]) -> bool:
@@ -185,7 +139,7 @@ def _failing_back(view: ClusterView, ref: Ref) -> Status | None:
         _moving_text(cluster, tasks),
     )
     title = tr("VMs are failing back to {node}.", node=node_name(cluster, node))
-    end_ns = _end_of_work_on(view, [node])
+    end_ns = end_of_work_on(view, [node])
     tone = _tone_of_work(view, (), ("resume-node",))
     return Status(title, text, tone, "tool", time_until(view, end_ns), actions=(skip_action(),), next_ns=end_ns)
 
@@ -220,7 +174,7 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
     progress = DrainProgress(view, nodes)
     names = listed([node.name for node in nodes])
     title = counted(len(nodes), "{names} is draining.", "{names} are draining.", names=names)
-    findings = progress.findings(view.cluster)
+    findings = _drain_findings(view.cluster, progress)
     tone = _tone_of_work(view, progress.moved, ("drain-node",))
     icon = "stairs-down"
     refs = tuple(node_ref(node.id) for node in nodes)
@@ -236,9 +190,9 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
         action = StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs)
     elif len(nodes) == 1 and drain is not None and drain.saves_power:
         title = tr("Power optimization is draining {name}.", name=names)
-    end_ns = _end_of_work_on(view, [node.id for node in nodes]) or progress.end_ns
+    end_ns = end_of_work_on(view, [node.id for node in nodes]) or progress.drained_ns
     aside = time_until(view, end_ns)
-    steps = one_bar(progress.share)
+    steps = one_bar(progress.bar_share)
     measured = None
     if len(nodes) == 1:
         measured = view.bridge.session.measured_work.drain(nodes[0].id)
@@ -301,8 +255,10 @@ def _progress_of_step(view: ClusterView, node: Node, batch: list[Node]) -> _Step
     share = _STEP_SHARES.get(plan.step, 1.0)
     if plan.step is PlanStep.DRAINING:
         drain = DrainProgress(view, batch)
-        share = drain.share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
-        return _StepProgress(share, drain.end_ns, drain.findings(cluster), "The drain ends in about {span}.")
+        share = drain.moved_share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
+        return _StepProgress(
+            share, drain.drained_ns, _drain_findings(cluster, drain), "The drain ends in about {span}."
+        )
     if plan.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         pool = pool_status(view) or Status("", "")
         return _StepProgress(share, pool.next_ns, (*notes(pool.title), *pool.findings, *notes(pool.text)))

@@ -11,6 +11,7 @@ from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.jobs.finding import JOB_TASK_KINDS, jobs_in
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.drain_progress import DrainProgress
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, job_name, seconds_left, share_of_time
 from hvgui.gui.model.migration import bar_share
@@ -116,6 +117,9 @@ def _of_operation(view: ClusterView, operation: Operation) -> RunningJob:
     end_ns = job_clock_of(view.bridge).end_ns([operation.id])
     left = seconds_left(view, operation)
     share = share_of_time(view, operation.asked_ns, left)
+    node = None if operation.node is None else view.cluster.nodes.get(operation.node)
+    if node is not None and node.drain is DrainState.IN_PROGRESS:
+        share = DrainProgress(view, [node]).bar_share
     return RunningJob(title, operation.id, operation.asked_ns, share, left, end_ns)
 
 

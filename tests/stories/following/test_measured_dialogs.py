@@ -21,6 +21,8 @@ from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.running import running_jobs
+from hvgui.gui.model.migration import share_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.lab.running.session import Session
@@ -166,6 +168,15 @@ def test_drain_has_its_forecast_beside_the_vms_that_have_moved(
     dialog.list.opened.emit(dialog.list.moves[1])
     moved = _text(visible_widget(followed.app, MigrateDialog))
     assert f"{row.name} moved to " in moved and f"{row.figures.partition(',')[0]} in all" in moved
+
+
+def test_chip_and_status_line_of_a_drain_have_one_progress(follow: Follow, record: ClusterRecord) -> None:
+    followed = follow(record)
+    select_object(followed.app, node_ref(followed.node("HV01")))
+    followed.simulated.apply(DrainNode(followed.node("HV01", simulated=True)))
+    followed.read(25)
+    (chip,) = running_jobs(followed.panes.cluster_view)
+    assert chip.done_share == share_of(followed.panes.page.status_line.status.steps) > 0
 
 
 def _minimum_is_lowered(lab: ClusterRecord) -> bool:

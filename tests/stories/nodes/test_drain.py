@@ -17,10 +17,13 @@ from hvgui.cluster.results.harm_answer import under_headline
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.drain.job import Goal
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.running import running_jobs
+from hvgui.gui.model.migration import share_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.pause_and_drain import DrainNode
@@ -99,6 +102,15 @@ def test_a_drain_goes_as_forecast(qtbot, furnished):
 
 
 @pytest.mark.thorough
+def test_chip_and_status_line_of_a_drain_have_one_progress(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    send(qtbot, app, opened(qtbot, app))
+    view = app.window.context.cluster_view
+    qtbot.waitUntil(lambda: running_jobs(view)[0].end_ns is not None)
+    (chip,) = running_jobs(view)
+    assert chip.done_share == share_of(status_of(view, node_ref(FIRST), None).steps) > 0
+
+
 def test_vms_are_listed_before_the_forecast_arrives(qtbot, furnished):
     app = furnished(three_on_first_node())
     select_object(app, node_ref(FIRST))
