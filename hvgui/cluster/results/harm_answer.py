@@ -157,7 +157,7 @@ def reasons_of_job(told: Brief, worse: Assessment, covered: Iterable[Aspect], wh
 def short_text(trouble: Statement, assessment: Assessment, when: str) -> str:
     """Return lost redundancy in a few words that begin with `when`. Empty: the statement has no such form."""
     if trouble.aspect is Aspect.N_MINUS_1 and assessment.n_minus_1 == "no":
-        return f"{when}, the cluster has no N-1 capacity."
+        return f"{when}, the cluster can't sustain a node failure."
     if trouble.code == _NO_SPARE_VOTE:
         return f"{when}, the cluster has no vote to spare."
     if trouble.aspect is Aspect.SITES:

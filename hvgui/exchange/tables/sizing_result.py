@@ -17,6 +17,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.tables.sizing_plan import PlannedNode, PlannedPool
 from hvgui.exchange.tables.table import ListedVm, TableQuestion, Verdict
 from hvgui.requests.verdicts.assessment import with_statements
+from hvgui.requests.verdicts.failure_text import CANNOT_SUSTAIN_TITLE, UNKNOWN_TITLE
 from hvgui.requests.verdicts.node_statements import memory_overload
 
 
@@ -244,11 +245,11 @@ class Sizing(msgspec.Struct, frozen=True):
             return assessment
         if self.n_minus_1 == "unknown":
             value = VerdictValue.UNKNOWN
-            title = "N-1 capacity is unknown"
+            title = UNKNOWN_TITLE
             why = "the memory of some VMs isn't specified" if self.unknown else "a question about the table is open"
         else:
             value = VerdictValue.NO
-            title = "No N-1 capacity"
+            title = CANNOT_SUSTAIN_TITLE
             why = "the nodes can't host all VMs of the plan"
         stated = StatedVerdict(value, value.rating, title, title, f"{title}: {why}.", judged=len(self.nodes))
         rest = msgspec.structs.replace(

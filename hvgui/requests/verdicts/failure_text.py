@@ -34,6 +34,8 @@ from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import without_week
 from hvgui.requests.verdicts.failures import worst_of
 
+CANNOT_SUSTAIN_TITLE = "Can't sustain a node failure"
+UNKNOWN_TITLE = "The effect of a node failure is unknown"
 PEAK_NOT_MEASURED = "The peak load wasn't measured, and may be too high."
 _ANSWERS = {
     ReasonCode.NO_NODE_UP: "No node is up",
@@ -78,20 +80,18 @@ def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
     reason = worst.reasons[0]
     alike = [verdict for verdict in verdicts if verdict.value is worst.value]
     if worst.value is VerdictValue.UNKNOWN:
-        return _stated(
-            cluster, verdicts, "N-1 capacity is unknown", f"N-1 capacity is unknown: {_unknown_text(cluster, worst)}"
-        )
+        return _stated(cluster, verdicts, UNKNOWN_TITLE, f"{UNKNOWN_TITLE}: {_unknown_text(cluster, worst)}")
     if_it_fails = if_they_fail(cluster, worst.failure)
     if worst.value is VerdictValue.AT_A_PRICE:
         condition = if_it_fails if len(alike) == 1 else "if a node fails"
         return _stated(cluster, verdicts, f"{_PRICE_TITLES[reason.code]} {condition}", failure_sentence(cluster, worst))
-    title = "No N-1 capacity"
+    title = CANNOT_SUSTAIN_TITLE
     if len(alike) == 1 and worst.failure.nodes:
+        title = f"Can't sustain a failure of {list_names(_failing_names(cluster, worst.failure))}"
         # The cause may be the VM's own, in a cluster with plenty of room.
         if reason.code in (ReasonCode.NO_HOST, ReasonCode.STAYS_DOWN):
-            title = _answer(cluster, [worst])
-        title += f" {if_it_fails}"
-    sentence = f"The cluster has no N-1 capacity: {_consequence(cluster, worst)}."
+            title = f"{_answer(cluster, [worst])} {if_it_fails}"
+    sentence = f"The cluster can't sustain a node failure: {_consequence(cluster, worst)}."
     if others := [
         name for verdict in alike if verdict is not worst for name in _failing_names(cluster, verdict.failure)
     ]:
@@ -184,10 +184,10 @@ def node_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Stat
     forecast = ""
     amount = 0.0
     if worst.value is VerdictValue.NO:
-        forecast = f"The cluster will have no N-1 capacity: {_consequence(cluster, worst)}."
+        forecast = f"The cluster won't sustain a node failure: {_consequence(cluster, worst)}."
         amount = sum(verdict.value is VerdictValue.NO for verdict in verdicts)
     elif worst.value is VerdictValue.AT_A_PRICE:
-        forecast = f"The cluster will have N-1 capacity only at a price: {_consequence(cluster, worst)}."
+        forecast = f"The cluster will sustain a node failure only at a price: {_consequence(cluster, worst)}."
         amount = _AMOUNTS.get(worst.reasons[0].code, min(worst.reasons[0].share, 2.0) / 4.0)
     return Statement(Aspect.N_MINUS_1, stated.rating, stated.title, stated.sentence, forecast, amount=amount)
 

@@ -70,7 +70,7 @@ def test_forecast_that_ends_early_is_not_green():
 
 
 def test_lost_redundancy_is_the_second_line_of_a_green_answer():
-    lost = Statement(Aspect.N_MINUS_1, Rating.BAD, "No N-1 capacity", "", "No other node can fail.")
+    lost = Statement(Aspect.N_MINUS_1, Rating.BAD, "Can't sustain a node failure", "", "No other node can fail.")
     brief = rated(brief_of(READY.sentence, Rating.GOOD, remarks_on_job(Assessment((lost,)))), NO_HARM)
     assert brief == Brief(READY.sentence, Rating.GOOD, outcome="No other node can fail.")
 

@@ -176,7 +176,7 @@ def test_migration_is_only_blamed_for_what_it_makes_worse() -> None:
     request = LiveMigrate(lab.vms["DC01"].id, NodeId(1))
     in_window = forecast_of(reduced_state(lab.world, request), request)
     assert _troubles(in_window.consequences) == {(Aspect.RULES, "class domain controllers")}
-    assert "N-1 capacity" in in_window.consequences.not_checked
+    assert "the effect of a node failure" in in_window.consequences.not_checked
     lab.live_migrate("DC01", "HV02")
     lab.run_until_idle()
     assert forecast_tone(lab.forecast("live-migrate", vm="WEB03", to="HV01")) is Rating.GOOD
@@ -195,7 +195,7 @@ def test_copy_that_costs_n_minus_1_is_not_green() -> None:
     )
     brief = forecast_brief(cluster, plan, answer)
     assert brief.rating.is_trouble
-    assert "will have no N-1 capacity" in brief.text
+    assert "won't sustain a node failure" in brief.text
 
 
 @pytest.mark.quick_cases("small-business")
@@ -520,13 +520,13 @@ def test_no_verdict_promises_n_minus_1_while_the_memory_of_a_vm_is_unknown(
     vm = cluster.vms[VmId(0)]
     assert _worst_value(report) is VerdictValue.UNKNOWN
     assert report.conclusion.startswith("It isn't known whether")
-    assert "N-1 capacity is unknown" in [one.text for one in overview_verdicts(cluster, None)]
-    assert "N-1 capacity is unknown" in plan_verdict(cluster, plan)[0]
+    assert "The effect of a node failure is unknown" in [one.text for one in overview_verdicts(cluster, None)]
+    assert "The effect of a node failure is unknown" in plan_verdict(cluster, plan)[0]
     assert not any(one.covered_after for one in plan.nodes)
     assert failure_forecast_of(cluster, vm, report.outcomes[vm.owner]).tone is Rating.UNKNOWN
     assert not any(one.is_cover_known for one in rate_targets(cluster, vm.id) if one.is_suitable)
 
-    assert "N-1 capacity, which is unknown" in worsened(cluster, cluster).not_checked
+    assert "the effect of a node failure, which is unknown" in worsened(cluster, cluster).not_checked
 
     lab.ask(SetNotes(vm.id, ""))
     assert lab.assess().n_minus_1 == "unknown"

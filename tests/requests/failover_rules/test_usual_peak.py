@@ -41,7 +41,7 @@ def verdict(cluster: Cluster):
 def test_busy_hosts_have_no_n_minus_1_capacity_anywhere() -> None:
     lab = Lab.inventory(DATA / "busy-hosts.json")
     answer, statement = verdict(lab.world.cluster)
-    assert (answer, statement.title) == ("no", "No N-1 capacity: too few processors")
+    assert (answer, statement.title) == ("no", "Can't sustain a node failure: too few processors")
     assert "the VMs need 144 % of the processors of N2" in statement.sentence
     report = lab.what_if()
     assert (report.survives, report.assessment.n_minus_1, report.room.covered) == (0, "no", 0)

@@ -516,13 +516,15 @@ def test_nothing_good_is_said_of_a_pool_that_is_offline_or_assumed_or_without_qu
 
 def test_nothing_is_promised_without_nodes_with_waiting_vms_or_with_a_gap() -> None:
     stopped = assess(change_nodes(cluster_of(), 0, 1, 2, state=DOWN))
-    assert (stopped.n_minus_1, titles(stopped.about(Aspect.N_MINUS_1))) == ("no", ["No N-1 capacity"])
+    assert (stopped.n_minus_1, titles(stopped.about(Aspect.N_MINUS_1))) == ("no", ["Can't sustain a node failure"])
     for cluster, why in (
         (change_nodes(cluster_of(vm_on(NODE1), nodes=5), 0, state=DOWN), "clustered VMs are waiting for a node"),
         (cluster_of(vm_on(NODE1, notes=UNKNOWN_MEMORY_NOTE)), "the imported table doesn't specify the memory of VM00"),
     ):
         assert assess(cluster).n_minus_1 == "unknown"
-        assert about(cluster, Aspect.N_MINUS_1)[0].sentence.startswith(f"N-1 capacity is unknown: {why}")
+        assert about(cluster, Aspect.N_MINUS_1)[0].sentence.startswith(
+            f"The effect of a node failure is unknown: {why}"
+        )
 
 
 def test_place_takes_its_nodes_its_sans_and_the_witness_with_it() -> None:
@@ -551,7 +553,7 @@ def test_survivor_above_its_limit_is_a_warning() -> None:
     load = "NODE2 needs 94 % of its processors at their usual load, above the limit of 85 %."
     tenses = (
         f"If NODE1 fails, its VMs restart, but {load}",
-        f"The cluster will have N-1 capacity only at a price: if NODE1 fails, {load}",
+        f"The cluster will sustain a node failure only at a price: if NODE1 fails, {load}",
     )
     expected = Statement(Aspect.N_MINUS_1, WARNING, "Overloaded if a node fails", *tenses, amount=15 / 16 / 4)
     assert (assess(cluster).n_minus_1, about(cluster, Aspect.N_MINUS_1)) == ("yes", [expected])
@@ -597,7 +599,10 @@ def test_basis_of_a_plain_cluster() -> None:
     assert found.not_checked == (*never, assessment.FURTHER_LOW_MEMORY)
     found = assess(cluster_of(), {}, failures=False)
     assert found.n_minus_1 == "unknown"
-    assert (found.assumed, found.not_checked) == (("guests keep their current load",), (*never, "N-1 capacity"))
+    assert (found.assumed, found.not_checked) == (
+        ("guests keep their current load",),
+        (*never, "the effect of a node failure"),
+    )
 
 
 def assumed(cluster: Cluster) -> list[str]:
@@ -666,7 +671,10 @@ def test_doubts_are_always_repeated() -> None:
     unread = change(cluster_of(), cluster_of().sans[0], is_pool=True)
     assert titles(worsened(unread, unread).statements) == ["Storage pool isn't checked"]
     noted = cluster_of(vm_on(NODE1, notes=UNKNOWN_MEMORY_NOTE))
-    assert worsened(noted, noted).not_checked == (*assess(noted).not_checked, "N-1 capacity, which is unknown")
+    assert worsened(noted, noted).not_checked == (
+        *assess(noted).not_checked,
+        "the effect of a node failure, which is unknown",
+    )
 
 
 def test_forecast_leaves_out_what_follows_from_another_statement() -> None:

@@ -78,7 +78,7 @@ def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtB
     saves.value, page["power hours"].value = True, False
     assert not page["power from"].isEnabled()
     assert label_text(page, "power meaning") == (
-        "Up to 1 of 5 nodes can be off at the same time, if quorum and N-1 capacity allow it."
+        "Up to 1 of 5 nodes can be off at the same time, if the rest can still sustain a node failure."
     )
     page["node watts"].value = 250.0
     press(qtbot, page)

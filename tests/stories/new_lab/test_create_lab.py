@@ -240,7 +240,7 @@ def test_pool_gets_its_networks_and_drives(user: Planner) -> None:
 @pytest.mark.thorough
 def test_weak_cluster_is_told_but_can_be_created(user: Planner) -> None:
     user.enters({"node count": 2})
-    assert "no N-1 capacity" in user.answer()
+    assert "can't sustain a node failure" in user.answer()
     assert user.dialog.buttons.main.isEnabled()
     user.clicks("remedy")
     assert "of its processors" in user.answer()

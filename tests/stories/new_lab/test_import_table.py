@@ -66,7 +66,7 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab
     target.source.value = "new"
     target.count.value, target.memory.value = 3, 200 * GIB
     qtbot.waitUntil(lambda: "58 VMs on 3 nodes" in target.panel.figures.text())
-    assert target.panel.n_minus_1.text() == "N-1 capacity: No. See which VMs don't fit"
+    assert target.panel.n_minus_1.text() == "Can a node fail? No. See which VMs don't fit"
     qtbot.mouseClick(target.panel.n_minus_1, Qt.MouseButton.LeftButton)
     failed = target.panel.losses.topLevelItem(0)
     assert failed is not None
@@ -74,7 +74,7 @@ def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, app_without_lab
     assert failed.child(0).text(0).startswith("vm000")
     assert target.panel.take.text() == "&Use 4 nodes"
     target.memory.value = 512 * GIB
-    qtbot.waitUntil(lambda: target.panel.n_minus_1.text() == "N-1 capacity: Yes")
+    qtbot.waitUntil(lambda: target.panel.n_minus_1.text() == "Can a node fail? Yes")
     click_next(qtbot, dialog)
     qtbot.waitUntil(lambda: app_without_lab.bridge is not None)
     assert app_without_lab.bridge is not None
@@ -99,7 +99,7 @@ def test_pool_is_planned_and_the_number_of_nodes_follows_its_resiliency(
     target.growth.value = 0
     target.resiliency.value = Resiliency.DUAL_PARITY
     qtbot.waitUntil(lambda: "as dual parity" in target.panel.figures.text())
-    assert (target.count.value, target.panel.n_minus_1.text()) == (4, "N-1 capacity: Yes")
+    assert (target.count.value, target.panel.n_minus_1.text()) == (4, "Can a node fail? Yes")
     target.count.value = 3
     qtbot.waitUntil(target.panel.take.isVisible)
     assert dialog.answer.text == "Dual parity requires at least 4 nodes, and the pool has 3."
@@ -151,10 +151,10 @@ def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
     assert (unused.text(0), unused.child(0).text(0)) == ("Not used (1)", "Owner")
     click_next(qtbot, dialog)
     click_next(qtbot, dialog)
-    assert (target.count.value, target.panel.n_minus_1.text()) == (6, "N-1 capacity: Yes")
+    assert (target.count.value, target.panel.n_minus_1.text()) == (6, "Can a node fail? Yes")
     target.count.value = 5
     qtbot.waitUntil(target.panel.take.isVisible)
-    assert target.panel.n_minus_1.text().startswith("N-1 capacity: No")
+    assert target.panel.n_minus_1.text().startswith("Can a node fail? No")
     qtbot.mouseClick(target.panel.take, Qt.MouseButton.LeftButton)
     assert target.count.value == 6
     dialog.reject()
@@ -176,7 +176,7 @@ def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
     assert dialog.answer.text.startswith("1 VM with 2 virtual processors")
     click_next(qtbot, dialog)
     click_next(qtbot, dialog)
-    assert answer.n_minus_1.text() == "N-1 capacity: Unknown"
+    assert answer.n_minus_1.text() == "Can a node fail? Unknown"
     assert "Are they the disks of one VM, or separate VMs?" in dialog.answer.text
     qtbot.mouseClick(answer.ask, Qt.MouseButton.LeftButton)
     assert dialog.page is dialog.columns
@@ -184,7 +184,7 @@ def test_sheets_are_selected_and_an_open_question_keeps_the_answer_unknown(
     assert not reading.waiting.isVisible()
     click_next(qtbot, dialog)
     click_next(qtbot, dialog)
-    assert (answer.n_minus_1.text(), answer.ask.isVisible()) == ("N-1 capacity: Yes", False)
+    assert (answer.n_minus_1.text(), answer.ask.isVisible()) == ("Can a node fail? Yes", False)
     assert "2 VMs on 2 nodes" in answer.figures.text()
     dialog.target.host_reserve.value = 480 * GIB
     qtbot.waitUntil(lambda: "too large for a node" in answer.proposal.text())

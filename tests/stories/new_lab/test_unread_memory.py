@@ -91,12 +91,12 @@ def test_added_node_leads_the_answer_if_capacity_is_unknown(qtbot, app_without):
     select_object(app, Ref(Kind.CLUSTER))
     run_command(app, "cluster.add-node")
     dialog = visible_widget(app, RequestDialog)
-    qtbot.waitUntil(lambda: "N-1 capacity is unknown" in dialog.brief().text)
+    qtbot.waitUntil(lambda: "The effect of a node failure is unknown" in dialog.brief().text)
     _run_to_the_end(qtbot, app, dialog)
     answer = dialog.brief()
     assert answer.sentence.endswith("has joined the cluster")
     assert answer.rating is Rating.GOOD
-    assert "N-1 capacity is unknown" in answer.text
+    assert "The effect of a node failure is unknown" in answer.text
 
 
 def test_deleting_the_only_checkpoint_leaves_nothing_to_forecast_or_delete(qtbot, app_without):

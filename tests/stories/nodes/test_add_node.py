@@ -283,7 +283,7 @@ def test_answer_says_whether_a_node_can_then_fail(qtbot: QtBot, furnished: Furni
     memory = dialog.form.new_server["server memory"]
     usual_bytes = memory.value
     memory.value = memory_bytes // 2
-    qtbot.waitUntil(lambda: "Even with NODE3, the cluster has no N-1 capacity: if" in dialog.brief().outcome)
+    qtbot.waitUntil(lambda: "Even with NODE3, the cluster can't sustain a node failure: if" in dialog.brief().outcome)
     memory.value = usual_bytes
     qtbot.waitUntil(lambda: "With NODE3, any one node can fail" in dialog.brief().text)
     qtbot.waitUntil(dialog.buttons.main.isEnabled)

@@ -274,7 +274,7 @@ def test_result_of_a_drain_without_a_forecast_has_the_warnings_too(qtbot, furnis
     qtbot.waitUntil(lambda: app.bridge.time_ns == 120 * NANOSECONDS)
     run_command(app, "vm.show-job")
     dialog = visible_widget(app, DrainDialog)
-    qtbot.waitUntil(lambda: "no N-1 capacity" in dialog.answer.text)
+    qtbot.waitUntil(lambda: "can't sustain a node failure" in dialog.answer.text)
     assert (dialog.job.phase, dialog.answer.brief.rating) == (JobPhase.DONE, Rating.GOOD)
 
 

@@ -117,7 +117,7 @@ def power_settings_text(cluster: Cluster, watch: LoadWatch) -> str:
     if not most:
         return tr("None of the {count} nodes will be turned off.", count=count)
     return tr(
-        "Up to {most} of {count} nodes can be off at the same time, if quorum and N-1 capacity allow it.",
+        "Up to {most} of {count} nodes can be off at the same time, if the rest can still sustain a node failure.",
         most=most,
         count=count,
     )

@@ -159,14 +159,16 @@ def _reason(sizing: Sizing) -> str:
 
 def _n_minus_1_text(sizing: Sizing) -> str:
     if len(sizing.nodes) < 2:
-        return tr("N-1 capacity: No. The cluster has only one node")
+        return tr("Can a node fail? No. The cluster has only one node")
     if sizing.n_minus_1 == "unknown":
-        return tr("N-1 capacity: Unknown. See which VMs lack values" if sizing.unknown else "N-1 capacity: Unknown")
+        return tr(
+            "Can a node fail? Unknown. See which VMs lack values" if sizing.unknown else "Can a node fail? Unknown"
+        )
     if sizing.is_too_busy and not sizing.losses and not sizing.homeless:
-        return tr("N-1 capacity: No. The processors are overloaded")
+        return tr("Can a node fail? No. The processors are overloaded")
     if sizing.survives_one:
-        return tr("N-1 capacity: Yes")
-    return tr("N-1 capacity: No. See which VMs don't fit")
+        return tr("Can a node fail? Yes")
+    return tr("Can a node fail? No. See which VMs don't fit")
 
 
 def _proposal(proposal: Proposal) -> str:
@@ -177,12 +179,12 @@ def _proposal(proposal: Proposal) -> str:
     if proposal.lacks_storage:
         return tr("No pool with these drives holds the disks. Select more or larger drives, or another resiliency.")
     if proposal.pool is not None:
-        template = "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity and room for the disks."
+        template = "Proposal: {count} nodes with {kind} each are the fewest that can lose one and hold the disks."
         return tr(template, count=proposal.count, kind=kind)
     if proposal.count is None:
         return tr("No number of nodes with {kind} is enough. Select larger nodes, or fewer VMs.", kind=kind)
     return tr(
-        "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity.", count=proposal.count, kind=kind
+        "Proposal: {count} nodes with {kind} each are the fewest that can lose one.", count=proposal.count, kind=kind
     )
 
 

@@ -219,5 +219,5 @@ def _verdict_text(verdict: StatedVerdict, name: str) -> str:
         return verdict.sentence
     template = "With {node}, any one node can fail, but at a price: if {failing} fails, {reason}."
     if verdict.value is VerdictValue.NO:
-        template = "Even with {node}, the cluster has no N-1 capacity: if {failing} fails, {reason}."
+        template = "Even with {node}, the cluster can't sustain a node failure: if {failing} fails, {reason}."
     return tr(template, node=name, failing=list_names(verdict.failing), reason=verdict.reasons[0].text)

@@ -20,14 +20,14 @@ def test_shown_and_further_findings_add_up_to_those_of_health() -> None:
     findings = tuple(HealthFinding(level.value, level, level.value, "", (), HealthFix("")) for level in HealthSeverity)
     report = HealthReport("TEST", 0, findings, (), is_complete=True)
     assessed = (
-        ClusterVerdict(Rating.WARNING, "No N-1 capacity", "", aspect=Aspect.N_MINUS_1),
+        ClusterVerdict(Rating.WARNING, "Can't sustain a node failure", "", aspect=Aspect.N_MINUS_1),
         ClusterVerdict(Rating.GOOD, "3 of 3 votes", "", aspect=Aspect.QUORUM),
     )
     verdicts = with_findings(assessed, report)
     assert more_text(verdicts, 1, report) == "2 more findings"
     assert more_text(verdicts, 0, report) == "3 findings", "none is shown that they would be more than"
     listed = [verdict.text for verdict in not_shown(verdicts, 1, report)]
-    assert listed == ["warning", "info", "No N-1 capacity", "3 of 3 votes"]
+    assert listed == ["warning", "info", "Can't sustain a node failure", "3 of 3 votes"]
     assert more_text(assessed, 1, None) == "1 more"
 
 

@@ -109,7 +109,9 @@ def test_capacity_is_affirmed_only_if_other_nodes_can_host_all_vms_of_any_node()
     migrating.put(replace(live_task(), reserved_bytes=20 * GIB))
     assert "NODE1" not in assess(migrating, None)[0].why
     fits.put(replace(fits.nodes[NodeId(0)], state=NodeState.DOWN))
-    assert capacity(fits) == (Rating.BAD, "No N-1 capacity"), "wherever its VM ends up, the next failure costs quorum"
+    assert capacity(fits) == (Rating.BAD, "Can't sustain a node failure"), (
+        "wherever its VM ends up, the next failure costs quorum"
+    )
     assert capacity(_cluster(small_vm(), nodes=1))[0] is Rating.BAD
 
 
@@ -118,7 +120,7 @@ def test_current_health_check_settles_what_only_a_simulation_can_tell(monkeypatc
     report = check_health(new_world(cluster.record()))
     monkeypatch.setattr("hvgui.requests.failover_rules.n_minus_1.MAX_PLACED", 0)
     lines = (with_findings(assess(cluster, None), report, is_current=is_current) for is_current in (False, True))
-    titles = ("N-1 capacity is unknown", report.node_failure.title)
+    titles = ("The effect of a node failure is unknown", report.node_failure.title)
     assert [one.tone for line in lines for one in line if one.text.endswith(titles)] == [Rating.UNKNOWN, Rating.BAD]
 
 

@@ -125,7 +125,9 @@ class BalanceForm(FormPage):
         default_count = min(Wish().least_nodes, node_count)
         self.least = number("least nodes", tr("Active nodes"), default_count, (1, node_count), shown=self._is_packing)
         tooltip = tr("Makes no move that would leave too little capacity for the failure of a node.")
-        self.covers = check_box("keeps cover", tr("Keep N-1 capacity"), True, tip=tooltip, shown=self._is_spreading)
+        self.covers = check_box(
+            "keeps cover", tr("Keep room for a node failure"), True, tip=tooltip, shown=self._is_spreading
+        )
 
     def _create_node_and_vm_lists(self) -> None:
         """Create the lists of the nodes to be emptied, and of the VMs that must stay where they are."""
@@ -169,7 +171,7 @@ class BalanceForm(FormPage):
         if self.stay.count():
             parts.append(counted(self.stay.count(), "{count} VM not moved", "{count} VMs not moved"))
         if not self.covers.value and self._is_spreading():
-            parts.append(tr("N-1 capacity not required"))
+            parts.append(tr("no room kept for a node failure"))
         return ", ".join(parts)
 
     def first_field(self) -> QWidget:

@@ -28,8 +28,8 @@ _MAX_LEFT_OUT = 100
 
 _SCORE_EXPLANATION = (
     "The score measures how unevenly the nodes are loaded. It adds the standard deviations of memory in use, "
-    "virtual processors, and the load on processors, memory, disks and network. Each node without N-1 "
-    "capacity adds 1, and each virtual machine on a node that should be empty adds 20. A score of 0 means "
+    "virtual processors, and the load on processors, memory, disks and network. Each node whose VMs wouldn't "
+    "fit on the others adds 1, and each virtual machine on a node that should be empty adds 20. A score of 0 means "
     "perfect balance. The score is compatible with hbal from Ganeti."
 )
 
@@ -49,7 +49,9 @@ def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
     remarks = _remaining_problems(plan)
     remarks += (Remark(Rating.UNKNOWN, unknown.forecast, NOT_READ) for unknown in plan.assessment.unread_facts)
     if plan.doubt:
-        remarks.append(Remark(Rating.UNKNOWN, tr("N-1 capacity is unknown: {doubt}.", doubt=plan.doubt)))
+        remarks.append(
+            Remark(Rating.UNKNOWN, tr("The effect of a node failure is unknown: {doubt}.", doubt=plan.doubt))
+        )
     scores = tr("It goes from {before} to {after}.", before=f"{plan.score_before:.4f}", after=f"{plan.score_after:.4f}")
     if (emptied := emptied_text(cluster, plan)) and emptied != brief.outcome:
         remarks.append(Remark(Rating.IN_PROGRESS, emptied))
@@ -189,7 +191,7 @@ def _node_line(cluster: Cluster, node: NodeBalance, doubt: str) -> str:
         processors_before=_percent(node.processor_before),
         processors_after=_percent(node.processor_after),
     )
-    return f"{figures} {tr('N-1 capacity is unknown.') if doubt else _cover_text(node)}"
+    return f"{figures} {tr('The effect of its failure is unknown.') if doubt else _cover_text(node)}"
 
 
 def _percent(share: float) -> str:
@@ -200,8 +202,8 @@ def _percent(share: float) -> str:
 def _cover_text(node: NodeBalance) -> str:
     if node.covered_after:
         if node.covered_before:
-            return tr("The other nodes have capacity for its virtual machines (N-1).")
-        return tr("The other nodes will have capacity for its virtual machines (N-1), which they don't have now.")
+            return tr("The other nodes have capacity for its virtual machines.")
+        return tr("The other nodes will have capacity for its virtual machines, which they don't have now.")
     if node.covered_before:
-        return tr("The other nodes have capacity for its virtual machines now, but not after the plan (N-1).")
-    return tr("The other nodes don't have capacity for its virtual machines, neither before nor after the plan (N-1).")
+        return tr("The other nodes have capacity for its virtual machines now, but not after the plan.")
+    return tr("The other nodes don't have capacity for its virtual machines, neither before nor after the plan.")

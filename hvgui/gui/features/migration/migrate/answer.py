@@ -158,7 +158,7 @@ def _unless_capacity_is_unchecked(job: MigrateJob, good_news: Brief) -> Brief:
         return good_news
     if job.forecast.is_coming:
         return replace(good_news, rating=Rating.UNKNOWN)
-    return with_remarks(good_news, [Remark(Rating.UNKNOWN, tr("N-1 capacity wasn't checked."))])
+    return with_remarks(good_news, [Remark(Rating.UNKNOWN, tr("The effect of a node failure wasn't checked."))])
 
 
 def _with_effect_of_remedy(job: MigrateJob, brief: Brief) -> Brief:

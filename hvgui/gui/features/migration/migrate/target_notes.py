@@ -72,7 +72,7 @@ def _trouble(cluster: Cluster, target: Target, reported: set[Problem], *, is_cho
     if not target.is_suitable or not target.lefts:
         return tr("Can't host it")
     if target.uncovered and not is_chosen:
-        return tr("The cluster would lose its N-1 capacity")
+        return tr("Leaves no room for a node failure")
     if is_doubted(cluster, target):
         return tr("May not be able to host it")
     return target.drawbacks.text
