@@ -48,8 +48,8 @@ def test_a_vms_page_names_what_its_new_node_is_short_of_as_the_trial_does() -> N
     trial = run_trial(world, WhatIfCase(WhatIfKind.CRASH, (NodeId(0),)))
     (full,) = (one for one in trial.troubles if one.aspect in (Aspect.MEMORY, Aspect.PROCESSORS))
     assert full.aspect is Aspect.MEMORY
-    pages = {fate: failure_forecast_of(cluster, cluster.vms[fate.vm], trial).why for fate in trial.fates}
+    pages = {fate: failure_forecast_of(cluster, cluster.vms[fate.vm], trial) for fate in trial.fates}
     assert {fate.node == full.node for fate in pages} == {True, False}
-    for fate, why in pages.items():
-        assert (full.forecast in why) == (fate.node == full.node)
-        assert "overloaded" not in why
+    for fate, page in pages.items():
+        assert [remark.text for remark in page.remarks] == [full.forecast] * (fate.node == full.node)
+        assert "overloaded" not in page.why
