@@ -85,7 +85,7 @@ def test_result_names_the_overload_and_the_missing_capacity_that_remain(qtbot: Q
     assert status.tone is Rating.WARNING
     app.bridge.submit(PauseNode(NodeId(1)))
     view = app.window.panes.cluster_view
-    qtbot.waitUntil(lambda: "Can't sustain a node failure" in maintenance_result(view, Ref(Kind.CLUSTER)).words)
+    qtbot.waitUntil(lambda: "Can't sustain a failure of NODE" in maintenance_result(view, Ref(Kind.CLUSTER)).words)
 
 
 @pytest.mark.thorough
