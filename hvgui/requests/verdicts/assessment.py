@@ -42,7 +42,7 @@ FURTHER_LOW_MEMORY = "nodes that are low on memory after a further failure"
 _NOTICEABLE = 0.01
 """An amount has to grow by this much to be worse."""
 OF_AVERAGE_LOAD = "guests have their average load"
-N_MINUS_1 = "the effect of a node failure"
+N_MINUS_1 = "N-1 capacity"
 _NEVER_CHECKED = ("applications in the guests", "disk and network load")
 
 
@@ -167,7 +167,7 @@ def worsened(
 def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bool) -> Assessment:
     """Return what `worsened` does, for a caller that already has `now`, the assessment of `after`."""
     if failures and now.n_minus_1 == "unknown":
-        now = replace(now, not_checked=(*now.not_checked, f"{N_MINUS_1}, which is unknown"))
+        now = replace(now, not_checked=(*now.not_checked, "N-1 capacity, which is unknown"))
     foreseen = [statement for statement in now.troubles if statement.forecast]
     if not foreseen:
         return replace(now, statements=())

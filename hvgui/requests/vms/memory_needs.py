@@ -99,8 +99,8 @@ def _of_dynamic_memory(cluster: Cluster, vm: VirtualMachine) -> Iterator[JobBlin
 
 def _of_more_memory(cluster: Cluster, vm: VirtualMachine) -> Iterator[JobBlindSpot]:
     if not vm.assigned_bytes:
-        why = "The VM only counts in a node failure once it runs."
-        yield JobBlindSpot(("vm-too-large",), "the effect of a node failure once the VM runs", why)
+        why = "The VM only counts for N-1 capacity once it runs."
+        yield JobBlindSpot(("vm-too-large",), "N-1 capacity once the VM runs", why)
     if is_imported(cluster) and reserves_memory_file(cluster.profile, vm):
         place = memory_file_place(cluster, vm)
         if place is None or place.lun is not None or is_space_unread(cluster, place):

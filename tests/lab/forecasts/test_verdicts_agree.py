@@ -176,7 +176,7 @@ def test_migration_is_only_blamed_for_what_it_makes_worse() -> None:
     request = LiveMigrate(lab.vms["DC01"].id, NodeId(1))
     in_window = forecast_of(reduced_state(lab.world, request), request)
     assert _troubles(in_window.consequences) == {(Aspect.RULES, "class domain controllers")}
-    assert "the effect of a node failure" in in_window.consequences.not_checked
+    assert "N-1 capacity" in in_window.consequences.not_checked
     lab.live_migrate("DC01", "HV02")
     lab.run_until_idle()
     assert forecast_tone(lab.forecast("live-migrate", vm="WEB03", to="HV01")) is Rating.GOOD
@@ -526,7 +526,7 @@ def test_no_verdict_promises_n_minus_1_while_the_memory_of_a_vm_is_unknown(
     assert failure_forecast_of(cluster, vm, report.outcomes[vm.owner]).tone is Rating.UNKNOWN
     assert not any(one.is_cover_known for one in rate_targets(cluster, vm.id) if one.is_suitable)
 
-    assert "the effect of a node failure, which is unknown" in worsened(cluster, cluster).not_checked
+    assert "N-1 capacity, which is unknown" in worsened(cluster, cluster).not_checked
 
     lab.ask(SetNotes(vm.id, ""))
     assert lab.assess().n_minus_1 == "unknown"

@@ -599,10 +599,7 @@ def test_basis_of_a_plain_cluster() -> None:
     assert found.not_checked == (*never, assessment.FURTHER_LOW_MEMORY)
     found = assess(cluster_of(), {}, failures=False)
     assert found.n_minus_1 == "unknown"
-    assert (found.assumed, found.not_checked) == (
-        ("guests keep their current load",),
-        (*never, "the effect of a node failure"),
-    )
+    assert (found.assumed, found.not_checked) == (("guests keep their current load",), (*never, "N-1 capacity"))
 
 
 def assumed(cluster: Cluster) -> list[str]:
@@ -671,10 +668,7 @@ def test_doubts_are_always_repeated() -> None:
     unread = change(cluster_of(), cluster_of().sans[0], is_pool=True)
     assert titles(worsened(unread, unread).statements) == ["Storage pool isn't checked"]
     noted = cluster_of(vm_on(NODE1, notes=UNKNOWN_MEMORY_NOTE))
-    assert worsened(noted, noted).not_checked == (
-        *assess(noted).not_checked,
-        "the effect of a node failure, which is unknown",
-    )
+    assert worsened(noted, noted).not_checked == (*assess(noted).not_checked, "N-1 capacity, which is unknown")
 
 
 def test_forecast_leaves_out_what_follows_from_another_statement() -> None:
