@@ -167,7 +167,7 @@ def test_node_is_only_low_on_memory_if_its_memory_was_read(is_read):
 def test_vms_without_their_lun_are_paused_until_the_timeout():
     text = _preview(_world(), FailLun(LunId(0))).brief.text
     assert "will pause at first. Without storage, a VM is turned off after 30 min" in text
-    assert "N-1" not in text
+    assert "node failure" not in text
 
 
 def test_failure_that_stops_no_vm_tells_its_price():
