@@ -162,8 +162,12 @@ class VmRoom(msgspec.Struct, frozen=True):
 
     @property
     def count_text(self) -> str:
-        """Return `1,200` or `Unknown`."""
-        return marked(f"{self.vms:,}", self.is_assumed) if self.is_known else "Unknown"
+        """Return `1,200`, `Up to 1,200` or `Unknown`."""
+        return marked(self.number_text(self.vms).capitalize(), self.is_assumed) if self.is_known else "Unknown"
+
+    def number_text(self, count: int) -> str:
+        """Return one of its counts: `45`, or `up to 45` if something that isn't known could make it smaller."""
+        return f"up to {count:,}" if count and self.doubts else f"{count:,}"
 
     @property
     def size_text(self) -> str:
@@ -184,7 +188,7 @@ class VmRoom(msgspec.Struct, frozen=True):
         if not self.is_known:
             return "facts weren't read"
         if self.obstacles and self.vms_once_fixed:
-            return f"{self.vms_once_fixed:,} after a fix"
+            return f"{self.number_text(self.vms_once_fixed)} after a fix"
         return _LIMIT_TEXTS[self.limited_by]
 
 

@@ -7,12 +7,14 @@ from collections import Counter
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.values.names import list_names
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
 
+_MAX_NAMES = 3
 VM_GROUPS = (Kind.SERVICES, Kind.FOLDER, Kind.SEARCH)
 MEMBER_COUNTS = {
     Kind.NODES: ("{count} node", "{count} nodes"),
@@ -44,8 +46,10 @@ def counts_text(view: ClusterView, ref: Ref) -> str:
         return ""
     total_text = counted(counts.total(), *MEMBER_COUNTS[ref.kind])
     text = f"{total_text} {_in_sentence(*counts)}" if len(counts) == 1 else f"{total_text}: {_listed(counts)}"
-    if unread := sum(_is_up_but_unread(view, member) for member in members):
-        note = counted(unread, "{count} is up but wasn't read.", "{count} are up but weren't read.")
+    if unread := [view.cluster.nodes[member.node].name for member in members if _is_up_but_unread(view, member)]:
+        # Another count would read like further nodes.
+        template = "{names} wasn't read." if len(unread) == 1 else "{names} weren't read."
+        note = tr(template, names=list_names(unread, _MAX_NAMES))
         return f"{text}. {note}"
     return text
 

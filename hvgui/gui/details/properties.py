@@ -389,7 +389,7 @@ def _storage_or_network(cluster: Cluster, ref: Ref) -> tuple[Section, ...]:
             rows = (
                 (tr("Node"), node_name(cluster, link.node)),
                 (tr("Network"), cluster.networks[link.network].name),
-                (tr("Role"), role_of(cluster.networks[link.network])),
+                (tr("Role"), role_of(cluster, cluster.networks[link.network])),
                 (tr("Adapter"), link.adapter or "–"),
                 (tr("Speed"), sourced(format_link_speed(link.bytes_per_second), cluster, Input.LINK_SPEED, link)),
                 (tr("TCP throughput"), format_rate(link.goodput_bytes_per_second)),

@@ -245,7 +245,7 @@ def _network_or_link(cluster_view: ClusterView, ref: Ref) -> StateLine:
         link = cluster.links[ref.link]
         speed = with_mark(format_link_speed(link.bytes_per_second), cluster, link, Input.LINK_SPEED)
         return _with_state(look_of(cluster, ref), tr("{speed}.", speed=speed))
-    rest = tr("{role}.", role=role_of(cluster.networks[ref.network]))
+    rest = tr("{role}.", role=role_of(cluster, cluster.networks[ref.network]))
     return _unless_usual(look_of(cluster, ref), rest)
 
 

@@ -9,7 +9,7 @@ from typing import Any
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import Link, Network, VirtualSwitch
-from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -26,6 +26,7 @@ from hvgui.gui.model.labels.network import (
     LinkCounts,
     connections_of,
     count_links,
+    is_network_state_assumed,
     lacking_nodes,
     role_of,
 )
@@ -109,7 +110,7 @@ def _links_tint(view: ClusterView, network: Network) -> Tone:
 
 
 def _are_link_states_assumed(view: ClusterView, _network: Network) -> bool:
-    return source_of(view.cluster, Topic.NETWORK_STATES) is Source.FAILED
+    return is_network_state_assumed(view.cluster)
 
 
 NETWORK_TABLE = TableKind(
@@ -125,7 +126,7 @@ NETWORK_TABLE = TableKind(
             icon=_NETWORK_LOOKS.icon,
         ),
         _NETWORK_LOOKS.state_column(20),
-        Column("role", "Role", lambda _, network: role_of(network), 20),
+        Column("role", "Role", lambda view, network: role_of(view.cluster, network), 20),
         Column("address", "Address", lambda _, network: network.address, 14, tint=quiet),
         _load_column("Busiest link", _links_of_network),
         Number("links", "Links", _links, 16, LinkCounts.text, tint=_links_tint, is_assumed=_are_link_states_assumed),

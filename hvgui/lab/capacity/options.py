@@ -8,10 +8,12 @@ from datetime import timedelta
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource, Runway
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     are_times_assumed,
     rests_on_stand_in,
@@ -282,7 +284,7 @@ class _Trials:
         like = self._question.like
         room = None if like is None else counter.room_for(like)
         row = replace(row, room=room, licenses=core_licenses(cluster), notes=(*row.notes, *counter.open_obstacles[:1]))
-        row = replace(row, are_cores_assumed=rests_on_stand_in(self._cluster, None, Input.NODE_PROCESSORS))
+        row = replace(row, are_cores_assumed=_are_cores_assumed(self._cluster))
         return self._with_resources(row, self._finder.all_of(counter))
 
     def _with_resources(self, row: CapacityOption, resources: Sequence[CapacityResource]) -> CapacityOption:
@@ -480,7 +482,9 @@ class _Trials:
         if day > self._today:
             note += " In the lab, they are created at once."
         if wish.count > room.vms_once_fixed:
-            note += f" Today there is room for {room.vms_once_fixed:,} {self._question.spare_for.phrase}."
+            note += (
+                f" Today there is room for {room.number_text(room.vms_once_fixed)} {self._question.spare_for.phrase}."
+            )
         change = CapacityChange(row.title, (changes.new_vms(self._cluster, model, room, wish.count),), (note,))
         row, world = self._try_change(row, change)
         if row.refused:
@@ -501,3 +505,9 @@ class _Trials:
             if resource.is_exceeded:
                 added = max(added, now.limit - now.used + 1.0)
             yield replace(now, planned=(self._today + timedelta(days), max(added, resource.used - now.used)))
+
+
+def _are_cores_assumed(cluster: Cluster) -> bool:
+    """The number of logical processors can be read without the sockets and cores, which come with the model."""
+    is_model_assumed = source_of(cluster, Topic.PROCESSOR_MODELS).is_stand_in
+    return is_model_assumed or rests_on_stand_in(cluster, None, Input.NODE_PROCESSORS)

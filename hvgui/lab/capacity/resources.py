@@ -115,9 +115,11 @@ class ResourceFinder:
             key=lambda pair: pair[0] / max(1.0, pair[1]),
             default=(float(peak_of_all[_CPU]), 0.0),
         )
-        cpu = self._resource("cpu", "", "Processor load at the usual peak", used, limit)
+        doubt = unread or load_doubt(cluster)
+        title = "Processor load" if doubt else "Processor load at the usual peak"
+        cpu = self._resource("cpu", "", title, used, limit)
         cpu = replace(cpu, is_assumed=rests_on_stand_in(cluster, None, *CPU_USAGE))
-        yield replace(cpu, doubt=unread or load_doubt(cluster), is_limit_known=has_limit)
+        yield replace(cpu, doubt=doubt, is_limit_known=has_limit)
 
         # Virtual processors, only if their limit matters
         used = float(sum(vm.vcpus for vm in running))

@@ -36,7 +36,6 @@ CpuShares = Mapping[NodeId, float]
 """How busy the processors of each node are, 0 to 1."""
 WAIT_FOR_OPERATION = "Wait until the operation has finished."
 _TAKES_NO_VMS = "It can't host additional VMs."
-_RESTORE_VOTES = "Bring the missing nodes and the witness back."
 
 
 def cpu_shares_of(cluster: Cluster, sample: MetricsSample | None) -> CpuShares | None:
@@ -173,7 +172,7 @@ def quorum_statement(cluster: Cluster) -> Statement:
             f"The cluster runs with forced quorum: {votes}.",
             f"The cluster will run with forced quorum: {votes}.",
             code="quorum-forced",
-            remedy=_RESTORE_VOTES,
+            remedy=_remedy_for_missing_nodes(with_witness=model_of(cluster).has_witness),
         )
     if not status.active:
         return Statement(
@@ -183,12 +182,33 @@ def quorum_statement(cluster: Cluster) -> Statement:
             "The cluster has stopped because it lost quorum.",
             "The cluster will stop because it loses quorum.",
             code="no-quorum",
-            remedy=_RESTORE_VOTES,
+            remedy=_remedy_for_missing_nodes(with_witness=model_of(cluster).has_witness),
         )
     if gaps := doubts(cluster, Question.QUORUM):
         sentence = f"The votes aren't known: {gap_clause(cluster, gaps[0])}. {gap_remedy(cluster, gaps[0])}"
         return Statement(Aspect.QUORUM, Rating.UNKNOWN, "Quorum is unknown", sentence)
     return _statement_on_votes(cluster, tally, votes)
+
+
+def _remedy_for_missing_nodes(*, with_witness: bool) -> str:
+    return "Bring the missing nodes and the witness back." if with_witness else "Bring the missing nodes back."
+
+
+def _remedy_for_spare_vote(cluster: Cluster) -> str:
+    """Return what gives a running cluster a vote to spare: first what is missing, and then what it never had."""
+    nodes = [node for node in cluster.nodes.values() if node.is_member]
+    model = model_of(cluster)
+    if model is QuorumModel.DISK_ONLY:
+        return "Select a quorum model in which the nodes vote."
+    if not all(node.is_up for node in nodes):
+        return _remedy_for_missing_nodes(with_witness=has_lost_witness(cluster))
+    if has_lost_witness(cluster):
+        return "Bring the witness back."
+    if len(nodes) == 1:
+        return "Add a node."
+    if len(nodes) == 2 and not model.has_witness:
+        return "Configure a witness."
+    return "Give every node a vote."
 
 
 def _statement_on_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
@@ -203,7 +223,7 @@ def _statement_on_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement
             f"The cluster has {votes}, and stops if one more is lost.",
             f"The cluster will have {votes}, and will stop if one more is lost.",
             code="no-spare-vote",
-            remedy=_RESTORE_VOTES,
+            remedy=_remedy_for_spare_vote(cluster),
         )
     if (host := witness_node(cluster)) is not None and not SpareCapacity(cluster).keeps_quorum((host.id,)):
         loss = f"if {host.name} fails, because the witness is lost with it"

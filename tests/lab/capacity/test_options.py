@@ -183,7 +183,7 @@ def test_planned_vms_end_the_capacity_on_their_day(world: World) -> None:
     day, question = TODAY + timedelta(60), replace(QUESTION, growth_percent=5)
     as_it_is, *_, too_many = capacity_options(world, question, [NewVmsOption(2, day=day)])
     assert (as_it_is.room.vms, as_it_is.runway.lasts(12), too_many.runway.until) == (1, True, day)
-    assert too_many.notes[0].endswith("Today there is room for 1 with a node down.")
+    assert too_many.notes[0].endswith("Today there is room for up to 1 with a node down.")
     memory = too_many.resources[0]
     assert memory.expected(day).value - memory.expected(day - timedelta(1)).value >= 128 * GIB
 

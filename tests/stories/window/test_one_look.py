@@ -132,7 +132,7 @@ def test_what_was_not_read_looks_unknown_everywhere(furnished, tmp_path):
     ballots = count_votes(view.cluster, view.quorum_status).ballots
     assert [ballot.drawing for ballot in ballots[1:3]] == [("server-2", "good"), ("server-2", "muted")]
     assert {rating for _, rating in looks.values()} == {Rating.GOOD, Rating.UNKNOWN}
-    assert counts_text(view, Ref(Kind.NODES)) == "3 nodes up. 1 is up but wasn't read."
+    assert counts_text(view, Ref(Kind.NODES)) == "3 nodes up. HV3 wasn't read."
     releases = [NODE_TABLE.column("release").cell(view, node) for node in view.cluster.nodes.values()]
     assert (releases[-1].text.endswith(MARK), releases[-1].tint) == (True, Ink.MUTED)
     assert _disagreements(view) == []

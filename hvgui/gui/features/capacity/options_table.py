@@ -218,12 +218,13 @@ def _short_limit_text(option: CapacityOption) -> str:
 
 def _room_text(room: VmRoom) -> str:
     """Return the room with its limit, which explains why an option that adds something else gains no room."""
+    count = room.number_text(room.vms).capitalize()
     if room.obstacles and room.vms_once_fixed:
-        text = tr("0 ({count} after a fix)", count=f"{room.vms_once_fixed:,}")
+        text = tr("0 ({count} after a fix)", count=room.number_text(room.vms_once_fixed))
     elif room.limited_by is LimitedBy.OTHER:
-        text = f"{room.vms:,}"
+        text = count
     else:
-        text = tr("{count} ({limit})", count=f"{room.vms:,}", limit=tr(_LIMITS[room.limited_by]))
+        text = tr("{count} ({limit})", count=count, limit=tr(_LIMITS[room.limited_by]))
     return marked(text, room.is_assumed)
 
 

@@ -62,7 +62,7 @@ def _sentences(report: CapacityReport, whole: Brief) -> tuple[str, ...]:
     """Return the headline, and then the sentences of the quiet line."""
     if _is_unsettled(report):
         headline = tr("It isn't known yet how much capacity is left")
-        return (headline, tr("Some VMs are waiting for a node. Until they run again, the dates below are provisional."))
+        return (headline, tr("Some VMs are waiting for a node. Until they run again, the figures are provisional."))
     if (first := _plain_limit(report)) is not None:
         return (*_plain_sentences(report, first), *_why_no_room(report.room))
     sentences = sentences_of(whole.summary)
@@ -165,11 +165,8 @@ def _room_figures(room: VmRoom | None) -> Iterator[Figure]:
     label = tr("more VM {kind}" if room.vms == 1 else "more VMs {kind}", kind=kind)
     if not room.is_known:
         label = tr("room for VMs {kind}", kind=kind)
-    count = room.count_text
-    if room.is_known and room.vms and room.doubts:
-        count = tr("Up to {count}", count=count)
     is_full = room.is_known and not room.vms and not room.is_assumed
-    yield Figure(count, label, Rating.WARNING if is_full else None)
+    yield Figure(room.count_text, label, Rating.WARNING if is_full else None)
 
 
 # Details
@@ -179,7 +176,7 @@ def _room_detail(report: CapacityReport) -> Detail:
     room = report.room
     lines = list(sentences_of(report.room_sentence))
     if room is not None and room.is_known:
-        in_all = tr("Without keeping room for a failure, {count} would fit.", count=f"{room.in_all:,}")
+        in_all = tr("Without keeping room for a failure, {count} would fit.", count=room.number_text(room.in_all))
         lines += [*sentences_of(room.why), marked(in_all, room.is_assumed)]
     elif room is not None:
         lines += room.obstacles

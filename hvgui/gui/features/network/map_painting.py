@@ -243,7 +243,8 @@ def network_text(cluster_view: ClusterView, network: NetworkId) -> tuple[str, st
     look = look_of(cluster_view.cluster, Ref(Kind.NETWORK, network))
     if not problem and not look.has_usual_state:
         problem = look.state
-    return record.name, problem or " · ".join(part for part in (role_of(record), record.address) if part)
+    role = role_of(cluster_view.cluster, record)
+    return record.name, problem or " · ".join(part for part in (role, record.address) if part)
 
 
 def node_text(cluster_view: ClusterView, node: NodeId) -> str:

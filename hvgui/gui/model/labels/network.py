@@ -6,10 +6,14 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import Link, Network, NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.records.sources import Source
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.values.marks import marked
 from hvgui.gui.model.objects import Ref, record_of
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr
@@ -29,9 +33,19 @@ KIND_TEXTS = {
 """As in Hyper-V's Virtual Switch Manager."""
 
 
-def role_of(network: Network) -> str:
+def are_networks_assumed(cluster: Cluster) -> bool:
+    """Return whether the networks or their roles are made up, because the inventory lacks them."""
+    return source_of(cluster, Topic.NETWORKS).is_stand_in
+
+
+def is_network_state_assumed(cluster: Cluster, link: Link | None = None) -> bool:
+    """Return whether it's only assumed that a link is up. No link: the networks."""
+    return are_networks_assumed(cluster) or source_of(cluster, Topic.NETWORK_STATES, link) is Source.FAILED
+
+
+def role_of(cluster: Cluster, network: Network) -> str:
     """Return a network's role as text."""
-    return tr(ROLE_TEXTS[network.role])
+    return marked(tr(ROLE_TEXTS[network.role]), are_networks_assumed(cluster))
 
 
 class LinkCounts(NamedTuple):

@@ -9,7 +9,13 @@ from hvgui.cluster.records.sources import Source
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.gui.model.labels.following import is_unanswered
-from hvgui.gui.model.labels.network import is_link_down, is_link_unread, lacking_nodes, partition_sides
+from hvgui.gui.model.labels.network import (
+    is_link_down,
+    is_link_unread,
+    is_network_state_assumed,
+    lacking_nodes,
+    partition_sides,
+)
 from hvgui.gui.model.looks.look import Look
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import counted, tr
@@ -27,14 +33,14 @@ def link_look(cluster: Cluster, link: Link) -> Look:
     if link.heartbeat_loss:
         return Look(_loss_text(link.heartbeat_loss), "heartbeat", Rating.WARNING)
     look = Look(tr("Up"), Kind.LINK.icon, Rating.GOOD)
-    return look.unless_assumed(source_of(cluster, Topic.NETWORK_STATES, link) is Source.FAILED)
+    return look.unless_assumed(is_network_state_assumed(cluster, link))
 
 
 def network_look(cluster: Cluster, network: Network) -> Look:
     """Return a network's most serious problem, or that it's up."""
     state, rating = _network_state(cluster, network)
     look = Look(state, Kind.NETWORK.icon, rating, is_quiet=True)
-    return look.unless_assumed(source_of(cluster, Topic.NETWORK_STATES) is Source.FAILED)
+    return look.unless_assumed(is_network_state_assumed(cluster))
 
 
 def switch_look(cluster: Cluster, switch: VirtualSwitch) -> Look:

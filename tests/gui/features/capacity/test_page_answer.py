@@ -65,6 +65,7 @@ def test_answer_has_no_figures_while_vms_wait_for_a_node() -> None:
     brief = page_answer(capacity_report(world.cluster, world.now_ns))
     assert (brief.rating, brief.figures) == (Rating.UNKNOWN, ())
     assert brief.sentence == "It isn't known yet how much capacity is left"
+    assert "dates" not in brief.outcome
 
 
 def test_volume_that_is_nearly_full_leads_and_the_failure_follows() -> None:
