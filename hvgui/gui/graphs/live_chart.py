@@ -385,9 +385,9 @@ class _LivePlot(Plot):
 
     def _label_edges(self, curve: Curve) -> None:
         """Write at the foot of each edge what it stands for: inside the band, or outside if that is too narrow."""
-        for label, text, (times, _) in zip(self._edge_labels, curve.edge_labels, curve.edges, strict=True):
+        for label, text, edge in zip(self._edge_labels, curve.edge_labels, curve.edges, strict=True):
             self._style_label(label, text, QColor(colors().muted))
-            label.setPos(min(float(times[-1]), self._range[1]), 0.0)
+            label.setPos(min(_foot_seconds(edge), self._range[1]), 0.0)
         fast, slow = self._edge_labels
         start, end, _ = self._range
         band_pixels = (slow.x() - fast.x()) / (end - start) * self.columns
@@ -417,8 +417,14 @@ class _LivePlot(Plot):
             fast_left = -fast_size.width() - 4 * _LABEL_GAP
             if fast_end > _LOW_SHARE * slow_end:
                 fast_top = 2.0
+        slow_left = -slow_size.width() - 4 * _LABEL_GAP
+        # A narrow band beside the axis only has room for one label, after it.
+        is_crowded = fast_end == slow_end and fast_left + fast_size.width() > band_pixels + slow_left
+        if is_crowded:
+            slow_left = _LABEL_GAP
+        fast.setVisible(not is_crowded)
         fast.setTransform(QTransform.fromTranslate(fast_left, fast_top))
-        slow.setTransform(QTransform.fromTranslate(-slow_size.width() - 4 * _LABEL_GAP, top))
+        slow.setTransform(QTransform.fromTranslate(slow_left, top))
 
     def _style_label(self, label: QGraphicsSimpleTextItem, text: str, color: QColor) -> None:
         label.setFlag(label.GraphicsItemFlag.ItemIgnoresTransformations)
@@ -474,6 +480,14 @@ class _LivePlot(Plot):
         height = label.boundingRect().height()
         has_room = (1 - limit.value / top) * self.canvas.height() >= height
         label.setTransform(QTransform.fromTranslate(6, -height if has_room else 1))
+
+
+def _foot_seconds(edge: Line) -> float:
+    """Return where an edge ends, without the part in which it only runs along the time axis."""
+    times, values = edge
+    if values[-1] or not values.any():
+        return float(times[-1])
+    return float(times[np.flatnonzero(values)[-1] + 1])
 
 
 def _area_between(first: Line, second: Line) -> Any:

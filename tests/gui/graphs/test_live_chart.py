@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, cast
 
 import numpy as np
+import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.graphs.axes import Quantity
@@ -56,3 +57,23 @@ def test_label_of_an_edge_near_the_axis_is_not_cut_off(qtbot: QtBot) -> None:
     qtbot.waitUntil(lambda: chart._plot is not None)
     chart.grab()
     assert cast("Any", chart._plot)._edge_labels[0].transform().dx() > 0
+
+
+@pytest.mark.parametrize("slow_seconds", [1.0, 3.0, 8.0, 15.0, 45.0])
+def test_labels_of_the_edges_never_overlap(qtbot: QtBot, slow_seconds: float) -> None:
+    chart = LiveChart("Left to copy", Quantity.BYTES)
+    qtbot.addWidget(chart)
+    chart.resize(580, 260)
+    fast, slow = ((np.array([0.0, end]), np.array([100.0, 0.0])) for end in (0.1, slow_seconds))
+    curve = Curve("Left", ColorRole.MAIN, edges=(fast, slow), edge_labels=("fast storage", "slow storage"))
+    chart.show()
+    chart.show_curves((curve,), 0.0, span=(-3.0, 50.0))
+    qtbot.waitUntil(lambda: chart._plot is not None)
+    chart.grab()
+    plot = cast("Any", chart._plot)
+    free_from = -1.0
+    for label in plot._edge_labels:
+        if label.isVisible():
+            left = (label.x() + 3.0) / 53.0 * plot.columns + label.transform().dx()
+            assert left >= free_from
+            free_from = left + label.boundingRect().width()
