@@ -14,7 +14,8 @@ from hvgui.cluster.results.rating import Rating
 
 RESTS_ON = "Assumptions"
 WHY = "Why?"
-_SENTENCE_END = re.compile(r"(?<=[.!?]) (?=[A-Z0-9])")
+_SENTENCE_END = re.compile(r"(?<=[.!?]) (?=[A-Z0-9]|[\w-]+: )")
+"""A sentence also begins with the place of a collector's message, such as `quorum:`."""
 
 _LAST_PERIOD = re.compile(r"(?<!\.)\.$")
 

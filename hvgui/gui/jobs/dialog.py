@@ -25,7 +25,7 @@ from hvgui.gui.jobs.keys import HistoryKeys
 from hvgui.gui.jobs.next_step import NextStep, extending, place_out_of_space, resuming_vms
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.rated_answer import rated_answer
-from hvgui.gui.jobs.unknowns import Offer, not_checked_detail, offer_for, with_unknowns
+from hvgui.gui.jobs.unknowns import Offer, not_checked_detail, offer_for, with_result_first, with_unknowns
 from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.copy_powershell import NO_COMMANDS, Copyable
@@ -242,7 +242,10 @@ class JobDialog(GraphDialog, Generic[J]):
         is_simulated_result = self.job.phase is JobPhase.DONE and self.job.backend.is_simulated
         if self.job.phase is JobPhase.DRAFTING or is_simulated_result:
             brief = with_unknowns(brief, self.job.draft.unknowns)
-        return self.job.backend.with_cautions(rated_answer(self.job, brief))
+        brief = rated_answer(self.job, brief)
+        if is_simulated_result:
+            brief = with_result_first(brief)
+        return self.job.backend.with_cautions(brief)
 
     def _describe_draft(self, draft: Draft) -> None:
         self._shown_draft = draft

@@ -5,10 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import Brief, Detail, extended, led_by
+from hvgui.cluster.results.brief import Brief, Detail, extended, led_by, sentences_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS
 from hvgui.cluster.rules.knowledge.sources import Subject
 from hvgui.gui.commands.context import CommandContext
@@ -37,6 +40,17 @@ def with_unknowns(brief: Brief, unknowns: Sequence[Problem]) -> Brief:
     if brief.code in UNKNOWN_CODES or any(remark.code in UNKNOWN_CODES for remark in brief.remarks):
         return extended(brief)
     return extended(brief, remarks_of(unknowns[:_MAX_REMARKS], Assessment()))
+
+
+def with_result_first(brief: Brief) -> Brief:
+    """Return a finished job's answer with what was done as its headline, if an unknown has led it. It stays gray."""
+    if brief.rating is not Rating.UNKNOWN or brief.code not in UNKNOWN_CODES or not brief.outcome:
+        return brief
+    # The former headline is a remark if the quiet line was taken, and otherwise it begins that line.
+    former = next((remark for remark in brief.remarks if remark.rating is Rating.GOOD), None)
+    remarks = tuple(remark for remark in brief.remarks if remark is not former)
+    result, *rest = sentences_of(brief.outcome) if former is None else (former.text, brief.outcome)
+    return replace(brief, sentence=result.removesuffix("."), outcome=" ".join((brief.sentence, *rest)), remarks=remarks)
 
 
 def not_checked_detail(phrases: Sequence[str]) -> Detail:

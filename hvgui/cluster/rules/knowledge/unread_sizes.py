@@ -22,6 +22,11 @@ def max_unread_bytes(cluster: Cluster, vm: VirtualMachine, files: Iterable[Virtu
     return sum(disk.size_bytes for disk in files if _counts_as_empty(cluster, disk))
 
 
+def has_unbounded_files(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a file of a VM can have any size, so that the time of a copy has no upper limit."""
+    return source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess and not max_unread_bytes(cluster, vm)
+
+
 def max_files_bytes(cluster: Cluster, vm: VirtualMachine) -> int | None:
     """Return the most that the files of a VM can hold. None: their size was read, or there is no bound."""
     unread_bytes = max_unread_bytes(cluster, vm)

@@ -7,14 +7,12 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.settings import MaintenancePlan, RepairWait
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
+from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
 from hvgui.cluster.rules.time_ranges import copy_work, range_of_task, time_range_of
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import Calendar
@@ -50,7 +48,7 @@ def with_export_time(forecast: StepForecast, cluster: Cluster, vm_id: VmId) -> S
     vm = cluster.vms.get(vm_id)
     if vm is None:
         return forecast
-    if source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess and not max_unread_bytes(cluster, vm):
+    if has_unbounded_files(cluster, vm):
         return replace(forecast, has_unread_size=True)
     work = copy_work(cluster, vm)
     if work is None:

@@ -13,6 +13,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.figures import has_assumed_file, rests_on_stand_in
+from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
@@ -73,9 +74,20 @@ def _from_forecast(job: ImportJob) -> Brief:
     brief = forecast_brief(job.cluster, job.draft.plan, forecast.preview)
     if not brief.figures:
         return brief
-    times = brief.figures if forecast.preview.time_range else _as_minimums(job, brief.figures)
+    times = brief.figures
+    time_range = forecast.preview.time_range
+    if time_range is None:
+        times = _as_minimums(job, times)
+    elif _copies_unbounded_files(job):
+        times = _as_minimums(job, [whole_time(time_range.low_seconds)])
     brief = replace(brief, figures=(*times, *_sizes(job)))
     return with_reasons(brief, (_effect_on_others(job), _where_files_go(job), _memory_left_behind(job)))
+
+
+def _copies_unbounded_files(job: ImportJob) -> bool:
+    """The slow end of a range only counts the files whose size has a limit."""
+    originals = filter(None, map(job.cluster.vms.get, job.draft.plan.cloned_vms))
+    return any(has_unbounded_files(job.cluster, vm) for vm in originals)
 
 
 def _as_minimums(job: ImportJob, times: Iterable[Figure]) -> tuple[Figure, ...]:

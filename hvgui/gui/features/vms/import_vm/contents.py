@@ -77,13 +77,21 @@ def vm_summary(vm: VirtualMachine, cluster: Cluster | None = None) -> str:
         is_unread = cluster is not None and source_of(cluster, Topic.VM_DISKS, vm).is_guess
         disks = tr("disks not read") if is_unread else tr("no disk")
     elif cluster is not None and source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess:
-        disks = counted(len(vm.disks), "{count} disk of unknown size", "{count} disks of unknown size")
+        disks = _unread_disks(vm, cluster)
     elif not files_bytes(vm):
         disks = counted(len(vm.disks), "{count} empty disk", "{count} empty disks")
     else:
         count = counted(len(vm.disks), "{count} disk", "{count} disks")
         disks = tr("{disks} of {size}", disks=count, size=format_bytes(files_bytes(vm)))
     return f"{_hardware(vm, cluster)}, {disks}"
+
+
+def _unread_disks(vm: VirtualMachine, cluster: Cluster) -> str:
+    unread_count = sum(source_of(cluster, RecordFact.FILE_SIZES, disk).is_guess for disk in vm.disks)
+    # A disk that has a checkpoint is also unknown if only the file below it is.
+    if 0 < unread_count < len(vm.disks) and not vm.snapshots:
+        return tr("{count} disks, {unread} of unknown size", count=len(vm.disks), unread=unread_count)
+    return counted(len(vm.disks), "{count} disk of unknown size", "{count} disks of unknown size")
 
 
 def _hardware(vm: VirtualMachine, cluster: Cluster | None = None) -> str:
