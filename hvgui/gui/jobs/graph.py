@@ -26,6 +26,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox
 
 _BUTTON_PADDING = 36
+_SPACING = 4
 _NO_TITLE = QSize(1, 1)
 """The selected button is the graph's title."""
 
@@ -51,13 +52,30 @@ class JobGraph(QWidget):
         self._space_title = Label(parent=self, role="section")
         self._space_title.hide()
         buttons = hbox(self._button_row, spring())
-        self.setLayout(vbox(buttons, self._space_title, self.space, (self.chart, 1), self.note, margins=0, spacing=4))
+        self._wants_bar = False
+        self._allows_bar = True
+        parts = (buttons, self._space_title, self.space, (self.chart, 1), self.note)
+        self.setLayout(vbox(*parts, margins=0, spacing=_SPACING))
+
+    @property
+    def bar_height(self) -> int:
+        """The height that the bar of the space adds."""
+        return self.space.sizeHint().height() + _SPACING
+
+    def allow_bar(self, has_room: bool) -> None:
+        """Say whether the bar of the space fits above a graph. In place of a graph, it's always shown."""
+        self._allows_bar = has_room
+        self._show_bar()
+
+    def _show_bar(self) -> None:
+        self.space.setVisible(self._wants_bar and (self._allows_bar or self.view is None))
 
     def show_space(self, place: StoragePlace | None, change: SpaceChange, focus: Collection[VmId] | None) -> None:
         """Show what takes a volume's space: with the view of its free space, or in place of a graph."""
         is_wanted = self.view is None or self.view.name == "volume_free_bytes"
         is_shown = is_wanted and place is not None and self._knows_space_of(place)
-        self.space.setVisible(is_shown)
+        self._wants_bar = is_shown
+        self._show_bar()
         self.space.set_tall(self.view is None)
         self._space_title.setVisible(is_shown and self.view is None)
         if place is not None and is_shown:

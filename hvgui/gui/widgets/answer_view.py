@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from PySide6.QtCore import QCoreApplication, QEvent, QObject, Signal
+from PySide6.QtCore import QCoreApplication, QEvent, QObject, QSize, Signal
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
@@ -103,9 +103,20 @@ class DetailLinks(QWidget):
         super().resizeEvent(event)
         self._wrap_links()
 
+    def event(self, event: QEvent) -> bool:
+        """Wrap anew when something else in the row comes, goes or changes its text."""
+        if event.type() is QEvent.Type.LayoutRequest:
+            self._wrap_links()
+        return super().event(event)
+
+    def _width_of_others(self) -> int:
+        """Return the room that is taken by what the owner has added to the row, such as the link to more findings."""
+        items = filter(None, map(self.row.itemAt, range(self.row.count())))
+        return sum(_LINK_GAP + item.sizeHint().width() for item in items if item.widget() and not item.isEmpty())
+
     def _wrap_links(self) -> None:
         """Put the links that a narrow dialog would cut off into a second row."""
-        right = -_LINK_GAP
+        right = self._width_of_others() - _LINK_GAP
         first_row_count = 0
         for number, link in enumerate(self.links[: len(self._details)]):
             right += _LINK_GAP + link.sizeHint().width()
@@ -168,6 +179,7 @@ class AnswerView(QWidget):
         self._is_steady = False
         self._picture = picture
         self._min_picture_height: Callable[[], int] | None = None
+        self._min_findings_count = 0
         self.banner = MessageBanner(self, name)
         self.outcome = self.banner.outcome
         self.findings = FindingList("", f"{name} findings")
@@ -196,9 +208,14 @@ class AnswerView(QWidget):
         self.details.row.removeWidget(self.findings.more)
         self.details.row.addWidget(self.findings.more)
 
-    def keep_room_for_picture(self, min_height: Callable[[], int]) -> None:
-        """Let the findings scroll before they leave the picture less than this."""
+    def keep_room_for_picture(self, min_height: Callable[[], int], *, can_shrink: bool = False) -> None:
+        """Put findings behind their link before they leave the picture less than this. Once opened, they scroll.
+
+        `can_shrink`: with less, the picture is smaller but whole, so the worst finding always stays.
+        """
         self._min_picture_height = min_height
+        self._min_findings_count = 1 if can_shrink else 0
+        self.findings.rearranged.connect(self._limit_findings)
 
     def _limit_findings(self) -> None:
         if self._picture is None or self._min_picture_height is None:
@@ -208,7 +225,11 @@ class AnswerView(QWidget):
         if self._picture.isVisible() and area.isVisible():
             self.column.activate()
             spare_height = self._picture.height() + area.height() - self._min_picture_height()
-            area.max_height = max(spare_height, _MIN_FINDINGS_LINES * self.fontMetrics().lineSpacing())
+            line_height = self.fontMetrics().lineSpacing()
+            room = QSize(area.width(), min(spare_height, area.max_lines * line_height))
+            self.findings.fit_into(room, self._min_findings_count)
+            if self.findings.shows_all:
+                area.max_height = max(spare_height, _MIN_FINDINGS_LINES * line_height)
         area.fit()
 
     def resizeEvent(self, event: QResizeEvent) -> None:

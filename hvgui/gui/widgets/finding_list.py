@@ -7,7 +7,7 @@ from functools import partial
 from typing import Protocol
 
 import msgspec
-from PySide6.QtCore import QEvent, Qt, Signal
+from PySide6.QtCore import QEvent, QSize, Qt, Signal
 from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
@@ -17,7 +17,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_tone
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     Label,
     WrappedLabel,
@@ -26,6 +26,7 @@ from hvgui.gui.widgets.controls import (
     link_button,
     push_button,
     selectable,
+    show_first,
     spring,
     vbox,
 )
@@ -124,6 +125,12 @@ class FindingRow(QWidget):
         else:
             self._column.setFixedWidth(0)
 
+    def height_at(self, width: int) -> int:
+        """Return the height that the row needs, even if it's new or hidden, and so wasn't laid out."""
+        if (layout := self.layout()) is not None:
+            layout.activate()
+        return self.heightForWidth(width)
+
     def _show_ways(self, ways: tuple[Way, ...]) -> None:
         discard(*self.buttons)
         self.buttons = []
@@ -173,7 +180,9 @@ class FindingList(QWidget):
         self._is_ruled = bool(heading)
         self._rows: dict[object, FindingRow] = {}
         self._lines: dict[object, FindingLine] = {}
-        self._shows_all, self._at_first = False, AT_FIRST
+        self.shows_all, self._at_first = False, AT_FIRST
+        self._room: QSize | None = None
+        self._min_count = 0
         self._slices = Slices("show findings", self, steps=4)
         self._column = vbox(spacing=0)
         self.more = link_button("", "more findings", self._toggle)
@@ -204,9 +213,15 @@ class FindingList(QWidget):
             self._at_first = count
             self._slices.begin(self._arrange(in_order=True))
 
+    def fit_into(self, room: QSize, min_count: int) -> None:
+        """Put the findings that this room would cut behind the link too, except for the first `min_count`."""
+        self._room = room
+        self._min_count = min_count
+        self._show_fitting_rows()
+
     def _arrange(self, *, in_order: bool) -> Iterator[None]:
         keys = list(self._lines)
-        shown = keys if self._shows_all else keys[: self._at_first]
+        shown = keys if self.shows_all else keys[: self._at_first]
         if not in_order:
             shown = [key for key in keys if key in shown or key in self._rows]
         for key in self._rows.keys() - set(shown):
@@ -226,16 +241,36 @@ class FindingList(QWidget):
                 row.show_line(self._lines[key])
                 row.show()
                 yield
-        hidden_count = len(keys) - len(shown)
-        if hidden_count:
-            self.more.setText(tr("{count} more", count=f"{hidden_count:,}"))
-        else:
-            self.more.setText(tr("Show less"))
-        self.more.setVisible(bool(hidden_count) or (self._shows_all and len(keys) > self._at_first))
+        self._show_fitting_rows()
         self.rearranged.emit()
 
+    def _show_fitting_rows(self) -> None:
+        rows = self.rows
+        fitting_count = self._fitting_count(rows)
+        count_at_first = min(self._at_first, fitting_count)
+        shown_count = len(rows) if self.shows_all else fitting_count
+        show_first(rows, shown_count)
+        hidden_count = len(self._lines) - shown_count
+        if not hidden_count:
+            self.more.setText(tr("Show less"))
+        elif shown_count or self._room is None:
+            self.more.setText(tr("{count} more", count=f"{hidden_count:,}"))
+        else:
+            self.more.setText(counted(hidden_count, "{count} finding", "{count} findings"))
+        self.more.setVisible(bool(hidden_count) or (self.shows_all and len(self._lines) > count_at_first))
+
+    def _fitting_count(self, rows: Sequence[FindingRow]) -> int:
+        if self._room is None:
+            return len(rows)
+        height = 0
+        for count, row in enumerate(rows):
+            height += row.height_at(self._room.width())
+            if height > self._room.height() and count >= self._min_count:
+                return count
+        return len(rows)
+
     def _toggle(self) -> None:
-        self._shows_all = not self._shows_all
+        self.shows_all = not self.shows_all
         self._slices.begin(self._arrange(in_order=True))
 
     def leaveEvent(self, event: QEvent) -> None:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
-from PySide6.QtCore import QEvent, QRect, QSize
+from PySide6.QtCore import QEvent, QObject, QRect, QSize
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QWidget
 from shiboken6 import isValid
@@ -39,6 +39,17 @@ class PictureArea(ScrollArea):
         super().__init__()
         if picture is not None:
             self.set_content(picture)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Tell the answer when the picture needs another height. A scroll area is the event filter of its widget."""
+        if event.type() is QEvent.Type.LayoutRequest and watched is self.widget():
+            self.updateGeometry()
+        return super().eventFilter(watched, event)
+
+
+def unscrolled_height(picture: QWidget) -> int:
+    """Return the height below which a `PictureArea` scrolls. With wrapped text, that is more than the minimum."""
+    return max(picture.minimumSizeHint().height(), picture.heightForWidth(picture.width()))
 
 
 class GraphDialog(SecondaryWindow):
@@ -96,10 +107,10 @@ class GraphDialog(SecondaryWindow):
             self.resize(self.opening_size)
         shrink_to_screen(self)
 
-    def keep_room_for(self, graph: QWidget, picture: QWidget) -> None:
-        """Keep the main graph large, and the picture that has it whole. Many findings then scroll instead."""
+    def keep_room_for(self, graph: QWidget, picture_height: Callable[[], int]) -> None:
+        """Keep the main graph large, and the picture that has it whole. Fewer findings are shown instead."""
         graph.setMinimumHeight(_MIN_GRAPH_HEIGHT)
-        self.answer.keep_room_for_picture(lambda: picture.minimumSizeHint().height())
+        self.answer.keep_room_for_picture(picture_height)
 
     def adopt(self, page: Page, answer: AnswerView) -> None:
         """Give a page and its answer their final parents and their style, so that `replace_contents` needn't."""

@@ -15,6 +15,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.widgets import request_review
 from hvgui.gui.widgets.answer_view import DetailLinks
+from hvgui.gui.widgets.controls import link_button
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.core.request_in_lab import requests_in_lab
@@ -114,3 +115,18 @@ def test_open_link_stays_open_when_only_its_figure_changes(qtbot: QtBot) -> None
     assert links.lines.isVisibleTo(links)
     links.show_details((Detail("Steps", ("Other.",)), Detail("Figures", ("Other.",))))
     assert not links.lines.isVisibleTo(links)
+
+
+def test_links_make_room_for_what_else_is_in_their_row(qtbot: QtBot) -> None:
+    links = DetailLinks()
+    qtbot.addWidget(links)
+    more = link_button("12 more", "more findings", lambda: None)
+    links.row.addWidget(more)
+    more.hide()
+    links.show_details([Detail(f"Why number {number}?", ("Because.",)) for number in range(5)])
+    links.setFixedWidth(sum(link.sizeHint().width() + 24 for link in links.links))
+    links.show()
+    more.show()
+    for _ in range(5):
+        QApplication.processEvents()
+    assert all(link.width() >= link.sizeHint().width() for link in (*links.links, more))

@@ -1,16 +1,17 @@
-"""The graph of each of the four dialogs stays large on a laptop's screen, however many findings there are."""
+"""The graph of each of the four dialogs stays large on a laptop's screen, and whole, with any findings."""
 
 from __future__ import annotations
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtWidgets import QApplication
+from PySide6.QtWidgets import QApplication, QPushButton
 
 from barely_read import barely_read_record
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.widgets.graph_dialog import SIZE
 from page_checks import MIN_PICTURE_PIXELS, height_in_sight
 from screens import LAPTOP, assert_on_screen, use_screen
 from user_actions import cluster_of, run_command, select_object, visible_widget
@@ -25,6 +26,16 @@ FINDING = "The size of a disk file of WEB02 wasn't read, so its copy can take up
 FINDING_COUNT = 12
 
 
+def _settle():
+    for _ in range(10):  # Wrapped text settles in several turns.
+        QApplication.processEvents()
+
+
+def _views(dialog):
+    buttons = dialog.graphs.findChildren(QPushButton)
+    return [button for button in buttons if button.isCheckable() and button.isVisible()]
+
+
 @pytest.mark.quick_cases("file.import-vm")
 @pytest.mark.parametrize("command", GRAPHS)
 def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, monkeypatch, tmp_path, command):
@@ -36,19 +47,38 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
     dialog = visible_widget(app, JobDialog)
     qtbot.wait_for_answers()
     findings = dialog.answer.findings
+    graph = GRAPHS[command](dialog.graphs)
 
-    def assert_room_for_both(row_count):
-        qtbot.waitUntil(lambda: len(findings.rows) == row_count)
-        for _ in range(10):  # Wrapped text settles in several turns.
-            QApplication.processEvents()
+    def assert_nothing_is_cut():
+        _settle()
         assert_on_screen(dialog, LAPTOP)
-        assert height_in_sight(GRAPHS[command](dialog.graphs)) >= MIN_PICTURE_PIXELS
-        assert height_in_sight(findings.rows[0]) == findings.rows[0].height()
+        assert height_in_sight(graph) >= MIN_PICTURE_PIXELS
+        shown_rows = [row for row in findings.rows if row.isVisible()]
+        for part in (dialog.graphs, *shown_rows):
+            assert height_in_sight(part) == part.height()
+        assert findings.more.isVisible()
+        assert findings.more.text().startswith(f"{len(dialog.answer.brief.remarks) - len(shown_rows)} ")
 
     remarks = tuple(Remark(Rating.WARNING, f"{number}. {FINDING}") for number in range(FINDING_COUNT))
     brief = replace(dialog.brief(), remarks=remarks)
     monkeypatch.setattr(dialog, "brief", lambda: brief)
     dialog.redraw()
-    assert_room_for_both(3)
+    qtbot.waitUntil(lambda: len(findings.rows) == 3)
+    _settle()
+    assert findings.rows[0].isVisible()
+    for size in (dialog.size(), SIZE):
+        dialog.resize(size)
+        assert_nothing_is_cut()
+        for view in _views(dialog):
+            view.click()
+            assert_nothing_is_cut()
+
+    dialog.resize(dialog.opening_size)
+    for view in _views(dialog)[:1]:
+        view.click()
     findings.more.click()
-    assert_room_for_both(len(dialog.answer.brief.remarks))
+    qtbot.waitUntil(lambda: len(findings.rows) == len(dialog.answer.brief.remarks))
+    _settle()
+    assert_on_screen(dialog, LAPTOP)
+    assert height_in_sight(graph) >= MIN_PICTURE_PIXELS
+    assert height_in_sight(findings.rows[0]) == findings.rows[0].height()

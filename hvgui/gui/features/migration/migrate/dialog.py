@@ -102,7 +102,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
         self._restore_size()
 
     def _add_to_answer(self) -> None:
-        self.answer.keep_room_for_picture(self.graphs.height_for_two)
+        self.answer.keep_room_for_picture(self.graphs.height_for_two, can_shrink=True)
         column = self.answer.column
         self.refusal = RefusalView(self.bridge, self.answer)
         self.refusal.hide()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterator
 
+from PySide6.QtCore import QEvent, QObject
 from PySide6.QtWidgets import QSizePolicy, QStackedWidget, QTabBar, QWidget
 
 from hvgui.cluster.records.gaps import RecordFact
@@ -32,6 +33,7 @@ from hvgui.gui.jobs.views import storage_views, work_views
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr, vm_count_text
 from hvgui.gui.widgets.controls import vbox, with_name
+from hvgui.gui.widgets.graph_dialog import unscrolled_height
 from hvgui.requests.checks.new_vm_checks import growth_in, needs_by_place
 
 
@@ -69,6 +71,7 @@ class ImportGraphs(QWidget):
         self.tabs.currentChanged.connect(self.draw)
         self.vm_list.tree.itemDoubleClicked.connect(self._show_identity)
         source.scanned.connect(self._on_scan)
+        parent.installEventFilter(self)
 
     def draw(self, *_: object) -> None:
         """Show the job as it is now."""
@@ -76,6 +79,24 @@ class ImportGraphs(QWidget):
         self.vm_list.show_job(self._job)
         self._draw_identity()
         self._draw_graph()
+        self._fit_bar()
+
+    # Its height
+
+    def height_without_bar(self) -> int:
+        """Return the least height. Below the table, the bar of the space gives way before the graph would be cut."""
+        bar_height = 0 if self.graph.space.isHidden() else self.graph.bar_height
+        return unscrolled_height(self) - bar_height
+
+    def _fit_bar(self) -> None:
+        if (viewport := self.parentWidget()) is not None:
+            self.graph.allow_bar(viewport.height() >= self.height_without_bar() + self.graph.bar_height)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Follow the height of the area that shows the picture."""
+        if event.type() is QEvent.Type.Resize:
+            self._fit_bar()
+        return False
 
     # Tabs
 

@@ -17,7 +17,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.graph_dialog import PictureArea
+from hvgui.gui.widgets.graph_dialog import PictureArea, unscrolled_height
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -30,7 +30,7 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
         self.form = form
         self.graphs = graphs
         super().__init__(context, job, form, PictureArea(self.graphs))
-        self.keep_room_for(graphs.chart, graphs)
+        self.keep_room_for(graphs.chart, lambda: unscrolled_height(graphs))
         self.buttons.reserve_width([tr(RESTART_TEXT)])
         form.edited.connect(job.start_over)
         form.trial.tried.connect(job.start_over)

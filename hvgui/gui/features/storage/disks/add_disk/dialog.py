@@ -13,7 +13,7 @@ from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, AddDiskJ
 from hvgui.gui.features.storage.disks.add_disk.steps import steps_of
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.widgets.graph_dialog import PictureArea
+from hvgui.gui.widgets.graph_dialog import PictureArea, unscrolled_height
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks
 
@@ -39,7 +39,7 @@ class AddDiskDialog(JobDialog[AddDiskJob]):
 
     def __init__(self, context: CommandContext, job: AddDiskJob, form: AddDiskForm, graphs: AddDiskGraphs) -> None:
         super().__init__(context, job, form, PictureArea(graphs))
-        self.keep_room_for(graphs.graph.chart, graphs)
+        self.keep_room_for(graphs.graph.chart, lambda: unscrolled_height(graphs))
         self.form = form
         self.graphs = graphs
         graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
