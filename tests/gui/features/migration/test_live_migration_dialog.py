@@ -590,6 +590,6 @@ def test_result_keeps_the_caveat_on_memory_that_was_not_read(
     context.accept()
     play(context.bridge, context.session, [list(Script(live_task(), vm).frames())[-1]])
     text, tone = _verdict(dialog)
-    assert "VM00 moved to NODE2" in dialog.brief().text
-    assert caveat in text
+    assert text == "VM00 moved to NODE2"
+    assert caveat in dialog.verdict.outcome.text()
     assert tone == "muted"
