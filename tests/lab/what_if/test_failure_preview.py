@@ -225,7 +225,8 @@ def test_partition_of_an_empty_node_is_green_and_notes_the_lost_redundancy(nodes
     world = new_world(lab_record(*vms, nodes=nodes, profile=PROFILES["2022"]))
     brief = _preview(world, PartitionNetwork(((NodeId(nodes - 1),),))).brief
     assert (brief.sentence, brief.rating) == ("No VM would be interrupted", Rating.GOOD)
-    assert brief.outcome.startswith("Afterward, the cluster has no ")
+    lost = {2: "has no vote to spare", 3: "can't sustain a node failure"}[nodes]
+    assert brief.outcome.startswith(f"Afterward, the cluster {lost}")
 
 
 def test_partition_is_gray_when_a_fact_was_not_read():
