@@ -34,7 +34,7 @@ from hvgui.cluster.rules.knowledge.barriers import CURES
 from hvgui.cluster.rules.knowledge.earlier_gaps import earlier_gaps, has_noted_question, with_coded_doubt
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS, SHARE_INSIDE, node_fault_doubts, vm_fault_doubts
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, About
-from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, is_tried, origin_of
+from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, has_input, is_tried, origin_of
 from hvgui.cluster.rules.node_drives import system_drive_faults, system_drive_of
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
@@ -296,7 +296,10 @@ def _is_entered_for(cluster: Cluster, topic: Topic, node: Node) -> bool:
 
 def _is_entered(cluster: Cluster, entered_input: Input | None, subject: Subject) -> bool:
     """Return whether the user has entered a real value. A size that was only tried, like added memory, isn't one."""
-    if entered_input is None or origin_of(cluster, entered_input, subject) != ENTERED:
+    # The gap of a whole node also names its VMs, which have other inputs.
+    if entered_input is None or not has_input(subject, entered_input):
+        return False
+    if origin_of(cluster, entered_input, subject) != ENTERED:
         return False
     return entered_input not in SIZES or not is_tried(cluster, entered_input, subject)
 

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from barely_read import barely_read_record
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Check, FactGap, GapCause, OptionalSetting, RecordFact, Topic
@@ -24,6 +25,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.real_cluster.following.stable_ids import StableIds
 from read_in_full import VOLUME, Json, disk_entry, full_inventory, imported, vm_in
+from two_worlds import PARTIAL_INVENTORIES
 
 LABS = Path(__file__).parents[3] / "data" / "labs"
 INVENTORIES = LABS.with_name("inventories")
@@ -56,6 +58,14 @@ def sources(lab: Lab, fact: Fact, *names: str) -> list[Source]:
 def test_everything_in_a_made_up_lab_is_entered() -> None:
     cluster = Cluster(sample("small-business"))
     assert {source_of(cluster, fact, record) for fact, record in every_question(cluster)} == {Source.ENTERED}
+
+
+@pytest.mark.parametrize("name", PARTIAL_INVENTORIES)
+def test_a_partial_import_answers_every_question(tmp_path: Path, name: str) -> None:
+    cluster = Cluster(barely_read_record(tmp_path, PARTIAL_INVENTORIES[name]()))
+    answers = {source_of(cluster, fact, record) for fact, record in every_question(cluster)}
+    assert Source.READ in answers
+    assert any(source.is_guess for source in answers)
 
 
 def test_failed_query_concerns_only_its_vm(tmp_path: Path) -> None:
