@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from PySide6.QtCore import QCoreApplication, QEvent, QObject, QSize, Signal
+from PySide6.QtCore import QCoreApplication, QEvent, QObject, QSize, Qt, Signal
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
@@ -111,8 +111,9 @@ class DetailLinks(QWidget):
 
     def _width_of_others(self) -> int:
         """Return the room that is taken by what the owner has added to the row, such as the link to more findings."""
-        items = filter(None, map(self.row.itemAt, range(self.row.count())))
-        return sum(_LINK_GAP + item.sizeHint().width() for item in items if item.widget() and not item.isEmpty())
+        children = self.findChildren(QWidget, options=Qt.FindChildOption.FindDirectChildrenOnly)
+        others = (child for child in children if self.row.indexOf(child) >= 0 and not child.isHidden())
+        return sum(_LINK_GAP + other.sizeHint().width() for other in others)
 
     def _wrap_links(self) -> None:
         """Put the links that a narrow dialog would cut off into a second row."""

@@ -46,7 +46,7 @@ def test_a_disabled_choice_leaves_no_wrapper(qtbot):
 
 
 def test_only_one_module_lets_pyside_wrap_items():
-    wrapping = re.compile(r"\.(addLayout|insertLayout|takeAt|itemAtPosition|itemAt(?!\(event))\(")
+    wrapping = re.compile(r"\.(addLayout|insertLayout|takeAt|itemAtPosition|itemAt(?!\(event))\b")
     files = Path(hvgui.gui.__file__).parent.rglob("*.py")
     assert {file.name for file in files if wrapping.search(file.read_text(encoding="utf-8"))} == {
         "layout_items.py",
