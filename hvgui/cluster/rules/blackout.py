@@ -39,6 +39,13 @@ def notice_verb(
     return "will"
 
 
+def may_hide_losses(blackout_seconds: float, time_range: TimeRange | None) -> bool:
+    """Return whether the real blackout may break a connection or a video that survived the simulated one."""
+    if time_range is None:
+        return False
+    return time_range.is_assumed or _is_long_at_slow_end(blackout_seconds, time_range)
+
+
 def _is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
     """Return whether a forecast blackout is long if the guessed speed turns out to be low."""
     if time_range is None:

@@ -85,8 +85,12 @@ class CardStyle:
     def band(self, tone: Tone) -> QColor:
         """Return the background color for text with this tone."""
         scheme = self.scheme
-        bands: dict[Tone, str] = {Rating.GOOD: scheme.green_band, Rating.WARNING: scheme.amber_band}
-        return QColor(bands.get(tone, scheme.red_band))
+        bands: dict[Tone, str] = {
+            Rating.GOOD: scheme.green_band,
+            Rating.WARNING: scheme.amber_band,
+            Rating.BAD: scheme.red_band,
+        }
+        return QColor(bands.get(tone, scheme.window))
 
     def _readable_on(self, ground: QColor) -> QColor:
         luminance = 0.2126 * ground.redF() ** 2.2 + 0.7152 * ground.greenF() ** 2.2 + 0.0722 * ground.blueF() ** 2.2

@@ -15,6 +15,7 @@ from PySide6.QtGui import QAccessible, QColor, QFont, QImage, QPainter
 from pytestqt.qtbot import QtBot
 
 from card_actions import point_of
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.cards import canvas, painting
 from hvgui.gui.cards.card_style import CardStyle, text_width
@@ -386,3 +387,9 @@ def test_small_vm_that_migrates_keeps_its_tile_and_is_named_on_its_line(qtbot: Q
     assert "VM135" in [tile.name for tile, _, _ in painted_tiles(layout.cards[0], inks)]
     (route,) = routes_of(layout, inks)
     assert route.migration.label == "VM135: Setting up"
+
+
+@pytest.mark.parametrize("scheme", [LIGHT, DARK])
+def test_only_a_refusal_has_a_red_band(qtbot: QtBot, scheme: Colors) -> None:
+    style = CardStyle(scheme, QFont())
+    assert [rating for rating in Rating if style.band(rating) == QColor(scheme.red_band)] == [Rating.BAD]

@@ -15,7 +15,7 @@ from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskSta
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.rules.blackout import may_hide_losses, notice_verb
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import TaskId, VmId
@@ -65,6 +65,11 @@ class ShownMigration:
     def is_assumed(self) -> bool:
         """Whether it's a forecast for a VM whose memory is made up."""
         return self.time_range is not None and self.time_range.is_assumed
+
+    @property
+    def may_hide_losses(self) -> bool:
+        """Whether clients may lose more than they did in the simulation."""
+        return may_hide_losses(self.series.blackout_seconds, self.time_range)
 
     @property
     def blackout_text(self) -> str:
@@ -144,17 +149,22 @@ class CourseChart(LiveChart):
 class MigrationFigures(QWidget):
     """The four values that the two sides are compared by, in large type."""
 
-    def __init__(self, parent: QWidget) -> None:
+    def __init__(self, parent: QWidget, *, has_ranges: bool) -> None:
+        """`has_ranges`: times such as `40 s to 2.5 h` are too wide for one row."""
         super().__init__(parent)
         grid = QGridLayout(self)
         grid.setContentsMargins(2, 4, 0, 4)
-        grid.setVerticalSpacing(0)
+        grid.setVerticalSpacing(2)
         grid.setHorizontalSpacing(14)
         self._values: list[Label] = []
-        for column, name in enumerate((tr("Blackout"), tr("Duration"), tr("Data copied"), tr("Connections lost"))):
-            self._values.append(Label("–", self, role="figure"))
-            grid.addWidget(Label(name, self, tone=Ink.MUTED), 0, column)
-            grid.addWidget(self._values[-1], 1, column)
+        names = (tr("Blackout"), tr("Duration"), tr("Data copied"), tr("Connections lost"))
+        column_count = 2 if has_ranges else len(names)
+        for number, name in enumerate(names):
+            row, column = divmod(number, column_count)
+            value = Label("–", self, role="figure")
+            self._values.append(value)
+            grid.addWidget(Label(name, self, tone=Ink.MUTED), 2 * row, column)
+            grid.addWidget(value, 2 * row + 1, column)
 
     def text(self) -> str:
         """Return the values in words."""
@@ -167,7 +177,9 @@ class MigrationFigures(QWidget):
         if migration is not None and result is not None:
             times = (migration.blackout_text.removeprefix("about "), migration.duration_text)
             lost = f"{result.connections_lost:,}"
-            if not is_counted:
+            if migration.may_hide_losses and not result.connections_lost:
+                lost = tr("Unknown")
+            elif not is_counted:
                 lost = tr("All") if result.connections_lost else tr("None")
             texts = (*times, format_bytes(result.sent_bytes), lost)
             if migration.is_assumed:
@@ -208,7 +220,7 @@ class ComparisonSide(QFrame):
         has_video = record is not None and record.clients.video is not None
         self.memory = CourseChart(tr("Memory left"), Quantity.BYTES, ColorRole.MAIN, self)
         self.stream = CourseChart(tr("Client's buffer"), Quantity.SECONDS, ColorRole.THIRD, self)
-        self.figures = MigrationFigures(self)
+        self.figures = MigrationFigures(self, has_ranges=is_imported(bridge.cluster))
         head = hbox((self.title, 1), (self.source, 1), self.busy_bar)
         parts = (head, self._banner, self.figures, (self.memory, 3), (self.stream, 2))
         self.setLayout(vbox(*parts, margins=(16, 12, 16, 12), spacing=10))
@@ -308,25 +320,31 @@ def _verdict(migration: ShownMigration, *, has_video: bool, is_counted: bool) ->
         return tr("The migration didn't finish."), Rating.BAD
     if migration.is_assumed:
         return tr("It isn't known whether clients notice, because the memory wasn't read."), Rating.UNKNOWN
-    clients = _clients_text(result, has_video=has_video, is_counted=is_counted)
-    if result.streams_stalled or result.connections_lost:
-        return tr("Clients notice: {clients}.", clients=clients), Rating.WARNING
-    # The two kinds stand side by side, so the same pause gets the same answer in both.
-    if is_long_blackout(result.blackout_seconds):
-        pause = migration.blackout_text
-        return tr("Clients notice a blackout of {pause}: {clients}.", pause=pause, clients=clients), Rating.WARNING
-    return tr("Clients don't notice: {clients}.", clients=clients), Rating.GOOD
+    clients = _clients_text(migration, result, has_video=has_video, is_counted=is_counted)
+    has_losses = bool(result.streams_stalled or result.connections_lost)
+    verb = notice_verb(result.blackout_seconds, migration.time_range, migration.series.kind, is_noticed=has_losses)
+    if not verb:
+        return tr("Clients don't notice: {clients}.", clients=clients), Rating.GOOD
+    verdict = tr("Clients may notice" if verb == "may" else "Clients notice")
+    if not has_losses:
+        verdict = tr("{verdict} a blackout of {pause}", verdict=verdict, pause=migration.blackout_text)
+    if not clients:
+        return f"{verdict}.", Rating.WARNING
+    return f"{verdict}: {clients}.", Rating.WARNING
 
 
-def _clients_text(result: MigrationResult, *, has_video: bool, is_counted: bool) -> str:
-    stall = format_seconds(result.stall_seconds)
-    lost = result.connections_lost
-    video = tr("the video keeps playing") if has_video else ""
-    parts = (
-        tr("the video stalls for {length}", length=stall) if result.streams_stalled else video,
-        connections_lost_text(lost, is_counted=is_counted) if lost else tr("no connections lost"),
-    )
-    return ", ".join(filter(None, parts))
+def _clients_text(migration: ShownMigration, result: MigrationResult, *, has_video: bool, is_counted: bool) -> str:
+    """Name what clients lose, and what they keep if that is certain."""
+    parts = []
+    if result.streams_stalled:
+        parts.append(tr("the video stalls for {length}", length=format_seconds(result.stall_seconds)))
+    elif has_video and not migration.may_hide_losses:
+        parts.append(tr("the video keeps playing"))
+    if result.connections_lost:
+        parts.append(connections_lost_text(result.connections_lost, is_counted=is_counted))
+    elif not migration.may_hide_losses:
+        parts.append(tr("no connections lost"))
+    return ", ".join(parts)
 
 
 def migration_values_text(migration: ShownMigration, *, has_video: bool = True, is_counted: bool = True) -> str:
@@ -344,5 +362,5 @@ def migration_values_text(migration: ShownMigration, *, has_video: bool = True, 
     if migration.is_assumed:
         return ", ".join(parts)
     sent = tr("{size} sent", size=format_bytes(result.sent_bytes))
-    clients = _clients_text(result, has_video=has_video, is_counted=is_counted)
-    return ", ".join((*parts, sent, clients))
+    clients = _clients_text(migration, result, has_video=has_video, is_counted=is_counted)
+    return ", ".join(filter(None, (*parts, sent, clients)))

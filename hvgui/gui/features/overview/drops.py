@@ -9,10 +9,11 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.rules.blackout import is_blackout_unknown, notice_verb
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace, room_limit
 from hvgui.cluster.values.ids import VmId, VolumeId
@@ -136,15 +137,25 @@ def with_forecast(offer: DropOffer, forecast: Forecast, *, is_real: bool = False
         blackout=blackout_text(blackout, forecast.time_range, is_real=is_real),
     )
     lost = max(forecast.connections_lost, sum(result.connections_lost for result in results))
+    kind = next((task.kind for task in forecast.tasks), TaskKind.LIVE_MIGRATION)
+    verb = notice_verb(blackout, forecast.time_range, kind)
+    tone = offer.tone
     harm = ""
-    if lost and is_simulated():
+    if is_blackout_unknown(forecast.time_range, kind):
+        text = tr("The blackout isn't known, because the memory wasn't read.")
+        if tone is Rating.GOOD:
+            tone = Rating.UNKNOWN
+    elif lost and is_simulated():
         harm = will_be_lost_text(lost, is_counted=not is_real)
     elif forecast.streams_stalled:
         harm = tr("The video stream will stall.")
-    elif is_long_blackout(blackout):
+    elif verb == "may":
+        harm = tr("Clients may notice.")
+    elif verb:
         harm = tr("That blackout is long.")
     harm = f"{harm} {forecast.consequences.warning}".strip()
-    tone = Rating.WARNING if harm else offer.tone
+    if harm:
+        tone = Rating.WARNING
     return DropOffer(tone, offer.headline, " ".join(filter(None, (text, harm, offer.detail))))
 
 

@@ -7,15 +7,18 @@ from collections.abc import Iterator
 import msgspec
 import pytest
 from PySide6.QtCore import QEvent
-from PySide6.QtWidgets import QApplication, QWidget
+from PySide6.QtWidgets import QApplication, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.tasks import MigrationResult, Phase, TaskKind, TaskState
+from hvgui.cluster.records.tasks import Guess, MigrationResult, Phase, TaskKind, TaskState
 from hvgui.cluster.results.metrics import StreamProgress
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.gui.cards.picture import DropOffer
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.comparison_side import (
     ShownMigration,
@@ -23,13 +26,16 @@ from hvgui.gui.features.migration.comparison_side import (
     migration_values_text,
     recorded_stream,
 )
+from hvgui.gui.features.migration.migrate.figures import compare
+from hvgui.gui.features.migration.migrate.sentences import verdict_before
+from hvgui.gui.features.overview.drops import with_forecast
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_series import series_of_ended
 from hvgui.gui.graphs.plot import value_at
 from hvgui.gui.graphs.recordings import StreamTrack
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.compare_window import show_migrations
-from hvgui.lab.messages.frames import Frame, Pace
+from hvgui.lab.messages.frames import Frame, Pace, Span
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from scripted_session import Script, ScriptedSession, forecast_of, live_task, play, streaming_record
@@ -128,6 +134,57 @@ def test_the_second_question_waits_for_the_first_answer(
     assert first is not None
     assert second is not None
     assert first.end_seconds == second.end_seconds
+
+
+def forecast_with_range(blackout_seconds, slower, *, is_assumed=False):
+    task = Script(live_task(), blackout_seconds=blackout_seconds).ended_task()
+    seconds = task.result.duration_seconds
+    time_range = TimeRange(seconds, seconds / 2, seconds * slower, Guess.MIGRATION_SPEED, is_assumed=is_assumed)
+    blackout = Span(blackout_seconds, blackout_seconds, blackout_seconds)
+    return forecast_of(live_task(), tasks=(task,), blackout_seconds=blackout, time_range=time_range)
+
+
+def side_with(context, forecast):
+    page = opened(context)
+    page.sides[0].forecast = forecast
+    page.redraw()
+    return page.sides[0]
+
+
+@pytest.mark.parametrize(
+    ("blackout_seconds", "slower", "is_assumed", "rating"),
+    [
+        (0.1, 2, False, Rating.GOOD),
+        (1.2, 1.5, False, Rating.GOOD),
+        (1.2, 2, False, Rating.WARNING),
+        (3.0, 30, False, Rating.WARNING),
+        (0.1, 2, True, Rating.UNKNOWN),
+        (3.0, 2, True, Rating.UNKNOWN),
+    ],
+)
+def test_migrate_compare_and_a_drag_judge_the_slow_end_alike(context, blackout_seconds, slower, is_assumed, rating):
+    forecast = forecast_with_range(blackout_seconds, slower, is_assumed=is_assumed)
+    kind = TaskKind.LIVE_MIGRATION
+    side = side_with(context, forecast)
+    assert verdict_before(forecast, kind, "VM00", "HOST2", is_real=True).rating is rating
+    assert with_forecast(DropOffer(Rating.GOOD, "Can host VM00", ""), forecast, is_real=True).tone is rating
+
+    is_promised = rating is Rating.GOOD
+    assert ("don't notice" in side.verdict.text()) == is_promised
+    for text in (side.verdict.text(), side.figures.text()):
+        assert ("no connections lost" in text) == is_promised
+        assert ("keeps playing" in text) == is_promised
+    assert ("0" in [label.text() for label in side.figures.findChildren(QLabel)]) == is_promised
+    lines = {line.name: line.forecast for line in compare(forecast, None, kind, has_video=True)}
+    assert (lines["Connections"] == "none lost") == is_promised
+    assert (lines["Video stall"] == "none") == is_promised
+
+
+def test_range_of_the_forecast_is_as_wide_as_the_answer():
+    forecast = forecast_with_range(10.0, 30)
+    lines = {line.name: line.forecast for line in compare(forecast, None, TaskKind.QUICK_MIGRATION, has_video=False)}
+    assert lines["Duration"] == forecast.time_range.text
+    assert lines["Blackout"] == "5 s to 5 min"
 
 
 def test_blockers_are_shown_on_each_side(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.blackout import may_hide_losses
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import Forecast, Span
@@ -114,12 +116,14 @@ def compare(
     actual = Forecast("", "")
     if task is not None:
         actual = centered_on(None, task, 0)
-    lines = [_amount("Duration", expected.duration_seconds, actual.duration_seconds, format_seconds, tolerance=0.05)]
+    if actual.result == "succeeded":
+        # The lab's result is set beside the lab's own runs, and not beside what the real cluster may do.
+        expected = replace(expected, time_range=None)
+    duration, blackout = _times(expected, actual)
+    lines = [duration]
     if kind is TaskKind.LIVE_MIGRATION:
         lines.append(_amount("Passes", expected.passes, actual.passes, whole_number, tolerance=0.5))
-    lines.append(
-        _amount("Blackout", expected.blackout_seconds, actual.blackout_seconds, format_seconds, tolerance=0.005)
-    )
+    lines.append(blackout)
     if kind in _WHAT_IS_COPIED:
         lines.append(
             _amount(_WHAT_IS_COPIED[kind], expected.sent_bytes, actual.sent_bytes, format_bytes, tolerance=65_536)
@@ -132,6 +136,18 @@ def compare(
         texts = (_lost_text(outcome, is_counted=is_counted) for outcome in (expected, actual))
         lines.append(_loss("Connections", *texts, is_same=is_same))
     return tuple(lines)
+
+
+def _times(expected: Forecast, actual: Forecast) -> tuple[ForecastComparison, ForecastComparison]:
+    """Return the duration and the blackout. A guessed speed gives them a wider range than the runs have."""
+    time_range = expected.time_range
+    if time_range is not None:
+        blackout = blackout_text(middle_of(expected.blackout_seconds), time_range, is_real=True)
+        return ForecastComparison(tr("Duration"), time_range.text), ForecastComparison(tr("Blackout"), blackout)
+    return (
+        _amount("Duration", expected.duration_seconds, actual.duration_seconds, format_seconds, tolerance=0.05),
+        _amount("Blackout", expected.blackout_seconds, actual.blackout_seconds, format_seconds, tolerance=0.005),
+    )
 
 
 def _amount(
@@ -154,11 +170,15 @@ def _loss(name: str, expected: str, actual: str, *, is_same: bool) -> ForecastCo
     return ForecastComparison(tr(name), expected or _NOT_KNOWN, actual)
 
 
+def _may_hide_losses(outcome: Forecast) -> bool:
+    return may_hide_losses(middle_of(outcome.blackout_seconds), outcome.time_range)
+
+
 def _stall_text(outcome: Forecast) -> str:
     if outcome.result != "succeeded":
         return ""
     if not outcome.streams_stalled:
-        return tr("none")
+        return tr("unknown" if _may_hide_losses(outcome) else "none")
     return format_seconds(outcome.stall_seconds)
 
 
@@ -166,7 +186,7 @@ def _lost_text(outcome: Forecast, *, is_counted: bool) -> str:
     if outcome.result != "succeeded":
         return ""
     if not outcome.connections_lost:
-        return tr("none lost")
+        return tr("unknown" if _may_hide_losses(outcome) else "none lost")
     if not is_counted:
         return tr("all lost")
     return tr("{count} lost", count=f"{outcome.connections_lost:,}")
