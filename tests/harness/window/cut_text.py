@@ -26,13 +26,14 @@ _TOLERANCE = 2
 _ICON = 20
 _BESIDE_WORDS = 30
 """The frame and the padding of a button."""
+_LAYOUT_TURNS = 30
+"""A changed text reaches one more parent's layout in each turn of the event loop, so this is the deepest nesting."""
 _MNEMONIC = re.compile(r"&(.)")
 
 
 def cut_texts(widget: QWidget) -> list[str]:
     """Return every visible text that doesn't fit, with the name of its widget."""
-    # The layout adapts to a changed text in the next turn of the event loop.
-    for _ in range(3):
+    for _ in range(_LAYOUT_TURNS):
         QCoreApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
     found = [one for one in widget.findChildren(QWidget) if one.isVisible() and one.width() > 0]
     cut = [f"{one.objectName() or type(one).__name__}: {_text_of(one)}" for one in found if _is_cut(one)]

@@ -29,9 +29,11 @@ from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.commands.availability import verdict
 from hvgui.gui.commands.command import Command
 from hvgui.gui.model import objects
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.application import Application
-from lockstep import finish_deferred_work
+from lockstep import LockstepBot, finish_deferred_work
 
 _LEAVE_THE_LAB = ("file.quit", "file.close", "file.sample", "file.recent", "view.", "time.play", "edit.")
 _FOLLOW_THE_SELECTED_VM = ("file.import-vm",)
@@ -123,6 +125,20 @@ def _run(app: Application, command: Command, page: str) -> None:
         if not entry.reason and entry.title.endswith("..."):
             entry.run(context)
             return
+
+
+def wait_for_all_work(qtbot: LockstepBot, app: Application, dialog: QDialog) -> None:
+    """Some work only begins after a delay. A job's questions belong to the bridge, and not to its dialog."""
+
+    def is_at_rest() -> bool:
+        if not isValid(dialog):
+            return True
+        works = (*dialog.findChildren(Slices), *dialog.findChildren(LiveQuery), *app.bridge.findChildren(LiveQuery))
+        return not any(work.is_busy for work in works)
+
+    qtbot.wait_for_answers()
+    qtbot.waitUntil(is_at_rest)
+    qtbot.wait_for_answers()
 
 
 def missed_by_tab(dialog: QDialog) -> list[str]:

@@ -13,7 +13,7 @@ from shiboken6 import isValid
 
 from blank_room import blank_height
 from cut_text import cut_texts
-from every_dialog import dialogs_of, missed_by_tab
+from every_dialog import dialogs_of, missed_by_tab, wait_for_all_work
 from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
@@ -21,6 +21,7 @@ from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
+from hvgui.gui.shell.following.rehearsing import RehearsalQuestion
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.style.screen_fit import ScrolledWindow
@@ -38,24 +39,18 @@ _KEEP_THEIR_SIZE = (CompareWindow, ConfirmStep)
 """The first is as large as its largest comparison. The second keeps room for its forecast, so that no button moves."""
 
 
-def _assert_filled(qtbot: QtBot, dialog: QDialog) -> None:
-    """Look across the dialog, and at its answer alone. A worker may still have to deliver the picture."""
+def _tallest_blank(dialog: QDialog) -> int:
+    """Look across the dialog, and at its answer alone."""
     parts = [dialog, dialog.answer] if isinstance(dialog, GraphDialog) else [dialog]
-
-    def is_filled() -> None:
-        tallest = max(map(blank_height, parts))
-        assert tallest <= _MAX_BLANK_HEIGHT, f"{dialog.windowTitle()} has {tallest} blank points: see fits_contents"
-
-    if max(map(blank_height, parts)) > _MAX_BLANK_HEIGHT:
-        qtbot.waitUntil(is_filled)
+    return max(map(blank_height, parts))
 
 
 def _faults_of(qtbot: QtBot, dialog: QDialog) -> Iterator[str]:
     if not isinstance(dialog, _KINDS):
         yield f"{type(dialog).__name__} is none of the three kinds"
     assert_on_screen(dialog, LAPTOP)
-    if not isinstance(dialog, _KEEP_THEIR_SIZE):
-        _assert_filled(qtbot, dialog)
+    if not isinstance(dialog, _KEEP_THEIR_SIZE) and _tallest_blank(dialog) > _MAX_BLANK_HEIGHT:
+        yield f"it has {_tallest_blank(dialog)} blank points: see fits_contents"
     if dialog.findChild(ScrolledWindow) is not None:
         yield "it only fits the screen by scrolling"
     if isinstance(dialog, GraphDialog) and not dialog.verdict.words.text().strip():
@@ -74,15 +69,25 @@ def _faults_of(qtbot: QtBot, dialog: QDialog) -> Iterator[str]:
         yield "Escape doesn't close it"
 
 
-def _check_dialogs(qtbot: QtBot, app: Application, scheme: str, share: int) -> None:
+def _check_dialogs(
+    qtbot: QtBot, app: Application, scheme: str, share: int, followed: FollowedWindow | None = None
+) -> None:
     app.theme.choose(scheme)
     faults = []
     count = 0
     try:
         for command, dialog in dialogs_of(app, COMMANDS[share::_SHARES], with_pages=scheme == "light"):
-            if not isinstance(dialog, _NOT_OUR_DIALOGS):
-                count += 1
-                faults += [f"{command}: {fault}" for fault in _faults_of(qtbot, dialog)]
+            if isinstance(dialog, _NOT_OUR_DIALOGS):
+                continue
+            count += 1
+            opening_width = dialog.width()
+            if isinstance(dialog, ConfirmStep):
+                followed.read(1)  # Its forecast waits for a fresh reading.
+            # Otherwise the speed of the machine would decide whether a dialog is seen with its answer.
+            wait_for_all_work(qtbot, app, dialog)
+            if dialog.width() > opening_width:
+                faults.append(f"{command}: its answer widens it from {opening_width} to {dialog.width()} points")
+            faults += [f"{command}: {fault}" for fault in _faults_of(qtbot, dialog)]
     finally:
         app.theme.choose("system")
     assert not faults, "\n".join(faults)
@@ -111,6 +116,8 @@ def test_dialogs_of_a_followed_cluster(
     qtbot: QtBot, follow: Callable[..., FollowedWindow], monkeypatch: pytest.MonkeyPatch, share: int
 ) -> None:
     use_screen(monkeypatch, LAPTOP)
+    # It would close by itself as soon as its lab is ready.
+    monkeypatch.setattr(RehearsalQuestion, "_open_window", lambda _question, _path: None)
     followed = follow(sample("todays-business"))
-    _check_dialogs(qtbot, followed.app, "dark", share)
+    _check_dialogs(qtbot, followed.app, "dark", share, followed)
     assert not followed.applied

@@ -15,15 +15,12 @@ from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QApplication, QDialog, QFileDialog, QLabel
 from shiboken6 import isValid
 
-from every_dialog import dialogs_of
+from every_dialog import dialogs_of, wait_for_all_work
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import Command
 from hvgui.gui.features.storage.pool import commands as pool
 from hvgui.gui.features.vms.import_export import export_form
-from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.model.scheduling import Slices
-from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.lab.workers.pacing import DutyCycle
@@ -64,20 +61,6 @@ def _least_known(cluster: Cluster) -> list[Ref]:
     return refs + [Ref(Kind.VOLUME, volume.id) for volume in cluster.volumes.values() if volume.is_size_assumed]
 
 
-def _wait_for_all_work(qtbot: LockstepBot, app: Application, dialog: QDialog) -> None:
-    """Some work only begins after a delay. A job's questions belong to the bridge, and not to its dialog."""
-
-    def is_at_rest() -> bool:
-        if not isValid(dialog):
-            return True
-        works = (*dialog.findChildren(Slices), *dialog.findChildren(LiveQuery), *app.bridge.findChildren(LiveQuery))
-        return not any(work.is_busy for work in works)
-
-    qtbot.wait_for_answers()
-    qtbot.waitUntil(is_at_rest)
-    qtbot.wait_for_answers()
-
-
 def _shown_in(dialog: QDialog, name: str) -> list[Shown]:
     """A field has no room for a mark, so the note at the top of its form marks it."""
     notes = [note for note in dialog.findChildren(QLabel, "not read") if note.isVisible() and note.text()]
@@ -97,7 +80,7 @@ def _worlds(
         with mock.patch.object(uuid, "uuid4", lambda: next(new_ids)), window_on(qtbot, application, path) as app:
             preferred = _least_known(app.window.context.cluster)
             for name, dialog in dialogs_of(app, commands, with_pages=True, preferred=preferred):
-                _wait_for_all_work(qtbot, app, dialog)
+                wait_for_all_work(qtbot, app, dialog)
                 if isValid(dialog) and not isinstance(dialog, QFileDialog | GuideWindow):
                     shown += _shown_in(dialog, name)
         return shown
