@@ -1,7 +1,7 @@
 """Print the table of hvgui's speed, beside that of an earlier commit: `python tests/bench/speed.py [ROW ...]`.
 
 Each measurement has a process of its own. The two sources take turns, and the lowest processor time of each counts.
-The whole table takes about four minutes. The work itself is in `workloads.py`.
+The whole table takes about ten minutes for each source. The work itself is in `workloads.py`.
 """
 
 from __future__ import annotations
