@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 from collections.abc import Callable, Iterator
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 import pyqtgraph  # noqa: F401  or the first story of a run would differ from the others by preloading it
@@ -20,6 +21,7 @@ from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.garbage_collector import GarbageCollector
 from hvgui.lab.file.connection import LabWriter
 from hvgui.lab.running.session import Session
+from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import StepSender
 from lockstep import LockstepBot, keep_in_step
@@ -54,6 +56,17 @@ def _without_waiting_for_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     ask = LabWriter._pragma
     monkeypatch.setattr(LabWriter, "_pragma", lambda writer, pragma: ask(writer, pragma.replace("= FULL", "= OFF")))
     monkeypatch.setattr(os, "fsync", lambda _: None)
+
+
+@pytest.fixture
+def forecasts_in_this_process(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Calculate on threads, without rests. Worker processes have a low priority, so a busy machine starves them."""
+    monkeypatch.setattr(ProcessPoolExecutor, "__init__", _refuse_processes)
+    monkeypatch.setattr(DutyCycle, "__call__", lambda _: None)
+
+
+def _refuse_processes(*_arguments: object, **_options: object) -> None:
+    raise OSError("not in this test")
 
 
 @pytest.fixture(scope="session")

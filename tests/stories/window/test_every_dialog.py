@@ -27,6 +27,7 @@ from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.style.screen_fit import ScrolledWindow
 from hvgui.gui.widgets.graph_dialog import GraphDialog
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.lab.maintenance.planning import Planner, Stage
 from screens import LAPTOP, assert_on_screen, use_screen
 
 _KINDS = (GraphDialog, SettingsWindow, QuestionDialog)
@@ -37,6 +38,16 @@ _SHARES = 3
 _MAX_BLANK_HEIGHT = 250
 _KEEP_THEIR_SIZE = (CompareWindow, ConfirmStep)
 """The first is as large as its largest comparison. The second keeps room for its forecast, so that no button moves."""
+
+
+@pytest.fixture(autouse=True)
+def _quick_answers(forecasts_in_this_process: None, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Two nights fill a plan's dialog as twenty do."""
+    monkeypatch.setattr(Planner, "plan", _plan_two_nights)
+
+
+def _plan_two_nights(planner, start, runs=2, stages=tuple(Stage), plan=Planner.plan):
+    return plan(planner, start, min(runs, 2), stages)
 
 
 def _tallest_blank(dialog: QDialog) -> int:

@@ -6,7 +6,6 @@ import itertools
 import re
 import uuid
 from collections.abc import Iterator, Sequence
-from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 from unittest import mock
 
@@ -23,7 +22,6 @@ from hvgui.gui.features.vms.import_export import export_form
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
-from hvgui.lab.workers.pacing import DutyCycle
 from lockstep import LockstepBot
 from read_in_full import vm_in
 from shown_things import shown_in, window_on
@@ -42,11 +40,9 @@ from two_worlds import (
 
 
 @pytest.fixture(autouse=True)
-def _forecasts_in_this_process() -> Iterator[None]:
+def _same_surroundings(forecasts_in_this_process: None) -> Iterator[None]:
     """Only this process has the other stand-ins."""
     with (
-        mock.patch.object(ProcessPoolExecutor, "__init__", side_effect=OSError("not in this test")),
-        mock.patch.object(DutyCycle, "__call__", lambda _: None),
         mock.patch.object(QDesktopServices, "openUrl", lambda _: True),
         mock.patch.object(export_form, "free_bytes", lambda _: 10**14),  # That of this computer keeps changing.
     ):
