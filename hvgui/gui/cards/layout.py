@@ -556,6 +556,9 @@ class _Placer:
         room = well.adjusted(0, 0, 0, -min(row_height, free_height))
         outlines = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
         rows, packed_for = self._tile_rows(packer, outlines, room, old)
+        is_crowded = not packer.has_room_for_names(rows, room.height())
+        if is_crowded and packer.has_room_for_names(rows, well.height()):
+            room = well  # The names matter more: the bar shows the free memory, and its text moves into the head.
         rect_by_vm = packer.rects(rows, room)
         rects = (*(rect_by_vm[tile.vm] for tile in card.tiles), *self._resting_rects(card, well))
         return PlacedCard(card, rect, well, rects, rows, packed_for=packed_for, scale=self._scale)
@@ -580,6 +583,9 @@ class _Placer:
             if is_width_similar and is_height_similar:
                 rows = packer.rows(old.rows, outlines)
                 is_tighter = len(rows) > len(old.rows) or self._size.height() < old.rect.height()
-                if not is_tighter or packer.has_room_for_names(rows, room.height()):
+                if not is_tighter or packer.has_room_for_names(rows, self._well_height):
                     return rows, old.packed_for
-        return packer.new_rows(room.height(), outlines), (room.width(), self._scale)
+        rows = packer.rows((), outlines)
+        if not packer.has_room_for_names(rows, self._well_height):
+            rows = packer.rows_with_fewer_names(room.height(), outlines)
+        return rows, (room.width(), self._scale)

@@ -53,19 +53,18 @@ class RowPacker:
         self._row_height = row_height
         self._names = names or {}
 
-    def new_rows(self, height: float, late: frozenset[int] = frozenset()) -> Rows:
+    def rows_with_fewer_names(self, height: float, late: frozenset[int] = frozenset()) -> Rows:
         """Return rows with as many names as fit into this height: first shortened, then only some.
 
         The `late` VMs, which a forecast is about, keep their names longest. Among equals, the largest tiles do.
         """
-        rows = self.rows((), late)
         largest = sorted(self._names, key=lambda vm: (vm not in late, -self._areas[vm], vm))
         for share in _NAMED_SHARES:
-            if self.has_room_for_names(rows, height):
-                break
             named = largest[: math.ceil(share * len(largest))]
             names = {vm: min(self._names[vm], _SHORTENED * self._row_height) for vm in named}
             rows = RowPacker(self._areas, self._width, self._row_height, names).rows((), late)
+            if self.has_room_for_names(rows, height):
+                break
         return rows
 
     def has_room_for_names(self, rows: Rows, height: float) -> bool:
