@@ -26,7 +26,7 @@ from hvgui.gui.jobs.keys import HistoryKeys
 from hvgui.gui.jobs.next_step import NextStep, extending, place_out_of_space, resuming_vms
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.rated_answer import rated_answer
-from hvgui.gui.jobs.refusals.cures import CuringJob
+from hvgui.gui.jobs.refusals.cures import CuringDialog, CuringJob
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, above_picture, first_refused
 from hvgui.gui.jobs.refusals.view import RefusalView
 from hvgui.gui.jobs.unknowns import Offer, not_checked_detail, offer_for, with_result_first, with_unknowns
@@ -219,7 +219,7 @@ class JobDialog(GraphDialog, Generic[J]):
         finish_assemblies()
         for dialog in set(self.context.parent.findChildren(QDialog)) - others:
             dialog.finished.connect(self._come_to_front)
-            if isinstance(dialog, JobDialog):
+            if isinstance(dialog, CuringDialog):
                 dialog.serve_as_cure(self, cure.proposal)
 
     def serve_as_cure(self, refused: QDialog, proposal: Request | None) -> None:

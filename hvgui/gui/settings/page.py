@@ -262,6 +262,9 @@ class SettingsPage(FormPage, Generic[R]):
         blank = (setting for setting in self.settings if setting.is_unread() and not setting.is_changed)
         return [setting.change_name for setting in blank if setting.field.isEnabled() and not setting.field.isHidden()]
 
+    def fill_from(self, request: Request) -> None:
+        """Enter what a cure proposes, if this page can make that request."""
+
     def requests_for(self, _record: R, /) -> Iterable[Request]:
         """Return the requests that apply the page to a record. Raises ValueError with the reason if it can't."""
         return ()

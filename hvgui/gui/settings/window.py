@@ -8,7 +8,7 @@ from typing import Any, cast
 
 from PySide6.QtCore import QEvent, QObject, QSize, Qt
 from PySide6.QtGui import QGuiApplication, QPalette, QShowEvent
-from PySide6.QtWidgets import QCheckBox, QFrame, QScrollArea, QSizePolicy, QStackedWidget, QWidget
+from PySide6.QtWidgets import QCheckBox, QDialog, QFrame, QScrollArea, QSizePolicy, QStackedWidget, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VmState
@@ -29,6 +29,7 @@ from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.setting import DIFFERENT_VALUES, NOT_READ
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr
@@ -157,6 +158,14 @@ class SettingsWindow(SecondaryWindow):
         if page is not None:
             (page.first_field() or self.rows).setFocus(Qt.FocusReason.TabFocusReason)
         return page
+
+    def serve_as_cure(self, refused: QDialog, proposal: Request | None) -> None:
+        """Propose what another dialog needs. That dialog comes to the front when this window closes."""
+        self.review.verb = tr("Save and return to {dialog}", dialog=escape_mnemonic(refused.windowTitle()))
+        if proposal is not None:
+            for page in self.pages.values():
+                page.fill_from(proposal)
+        self.review.recheck()
 
     def _class_of(self, page_id: str) -> type[SettingsPage[Any]]:
         return cast("type[SettingsPage[Any]]", import_named(f"settings.{self.listed[page_id].page_class}"))

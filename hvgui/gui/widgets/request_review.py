@@ -55,7 +55,7 @@ class RequestReview(QObject):
         self._answer = answer
         self._buttons = buttons
         self._requests = requests
-        self._verb = verb
+        self.verb = verb
         self.fields: Sequence[Field[Any]] = ()
         """The fields that must be readable, and that are marked if a refusal is about them."""
         self.skips_refused = False
@@ -228,7 +228,7 @@ class RequestReview(QObject):
             self._buttons.hint(tr("Nothing is sent to {cluster}.", cluster=bridge.name))
             return
         is_harmful = self._answer.brief.rating is Rating.BAD
-        self._buttons.offer(self._verb, is_enabled=bool(self.ready), why_not=self.refusal, is_harmful=is_harmful)
+        self._buttons.offer(self.verb, is_enabled=bool(self.ready), why_not=self.refusal, is_harmful=is_harmful)
 
     def send(self) -> bool:
         """Send the requests as one undo step, or rehearse them. Return False if there are none to send."""

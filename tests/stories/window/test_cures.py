@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from msgspec.structs import replace
+from PySide6.QtWidgets import QDialog
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind
@@ -16,6 +17,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.refusals.feature_rows import Support
 from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.settings.window import SettingsWindow
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from small_cluster import small_record, small_vm
@@ -140,6 +142,28 @@ def test_migration_without_memory_has_a_bar_for_each_node_and_makes_room(qtbot, 
     _wait_for(qtbot, dialog, "NODE2 has too little memory")
     assert dialog.refusal.bars.candidates == [("NODE2", 16 * GIB, 6 * GIB), ("NODE3", 16 * GIB, 10 * GIB)]
     _follow_cure(qtbot, app, dialog, dialog.verdict.remedy_button, "Migrate VM01 to NODE1 first...")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("gigabytes", [12, 28])
+def test_node_that_is_too_small_gets_enough_memory_and_leads_back(qtbot, furnished, gigabytes):
+    record = small_record((small_vm(gigabytes=gigabytes),), profile=_2019)
+    source, target = record.nodes
+    app = furnished(replace(record, nodes=(source, replace(target, memory_bytes=8 * GIB))))
+    dialog = _open(app, MIGRATE)
+    _wait_for(qtbot, dialog, "NODE2 has too little memory")
+    assert dialog.verdict.remedy_button.text() == "Add memory to NODE2..."
+    dialog.verdict.remedy_button.click()
+
+    save = visible_widget(app, SettingsWindow).buttons.main
+    qtbot.waitUntil(save.isEnabled)
+    assert save.text() == f"Save and return to {dialog.windowTitle()}"
+    save.click()
+
+    qtbot.waitUntil(lambda: dialog.refusal.refused is None)
+    assert [window for window in app.window.findChildren(QDialog) if window.isVisible()] == [dialog]
+    _run(qtbot, dialog)
+    assert app.bridge.cluster.vms[VM].owner == 1
 
 
 @pytest.mark.thorough

@@ -6,11 +6,14 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 from itertools import islice
+from typing import Protocol, runtime_checkable
 
 from msgspec.structs import replace
+from PySide6.QtWidgets import QDialog
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.knowledge.corrections import with_node_memory
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.volume_space import place_size
 from hvgui.cluster.values.ids import NodeId
@@ -20,11 +23,13 @@ from hvgui.gui.jobs.refusals.refusal import OLDER_PROCESSOR, RefusedRequest
 from hvgui.gui.model.migration import Migration
 from hvgui.gui.model.objects import Ref, node_ref, vm_ref
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.forms.quantity_field import larger_size
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.lack_of_room import LackOfMemory, LackOfSpace
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
+from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
 from hvgui.requests.vms.lifecycle import ShutDownVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -45,6 +50,14 @@ class CuringJob(Fix):
     page: str = ""
     proposal: Request | None = None
     """What that dialog's form is filled from."""
+
+
+@runtime_checkable
+class CuringDialog(Protocol):
+    """What the command of a `CuringJob` opens."""
+
+    def serve_as_cure(self, refused: QDialog, proposal: Request | None) -> None:
+        """Propose what another dialog needs, and lead back to it afterward."""
 
 
 def cures_of(cluster: Cluster, refused: RefusedRequest) -> Iterator[Fix]:
@@ -82,18 +95,25 @@ def _for_memory(cluster: Cluster, request: Request, lack: LackOfMemory) -> Itera
         if fitting_bytes > 0:
             smaller = replace(request, settings=replace(request.settings, startup_bytes=fitting_bytes))
             yield Fix(tr("Use {size}", size=format_bytes(fitting_bytes)), instead=smaller)
-    elif move is None:
-        yield _last_resort(cluster, request, lack)
+    elif move is None and (last_resort := _last_resort(cluster, request, lack)):
+        yield last_resort
 
 
-def _last_resort(cluster: Cluster, request: Request, lack: LackOfMemory) -> Fix:
+def _last_resort(cluster: Cluster, request: Request, lack: LackOfMemory) -> Fix | None:
     node = cluster.nodes[lack.node]
     for vm in _neighbors_to_leave(cluster, request, lack):
         if not ShutDownVm(vm.id).refusals(cluster):
             question = tr("Shut down {vm} to free its memory on {node}?", vm=vm.name, node=node.name)
             return Fix(tr("Shut down {vm}", vm=vm.name), (ShutDownVm(vm.id),), question=question)
+    needed_bytes = node.memory_for_vms_bytes + lack.missing_bytes
+    size_bytes = node.memory_bytes
+    while with_node_memory(node, size_bytes).memory_for_vms_bytes < needed_bytes:
+        size_bytes = larger_size(size_bytes)
+    addition = AddNodeMemory(node.id, size_bytes)
+    if addition.refusals(cluster):
+        return None
     label = tr("Add memory to {node}...", node=node.name)
-    return CuringJob(label, command="node.settings", refs=(node_ref(node.id),), page="memory")
+    return CuringJob(label, command="node.settings", refs=(node_ref(node.id),), page="memory", proposal=addition)
 
 
 def _first_possible(cluster: Cluster, migrations: Iterator[Migration]) -> Migration | None:

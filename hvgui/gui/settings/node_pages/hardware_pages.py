@@ -104,6 +104,10 @@ class NodeMemoryPage(SettingsPage[Node]):
             text += " " + tr("The assumed reserve becomes {size}.", size=format_bytes(after.root_reserve_bytes))
         return text
 
+    def fill_from(self, request: Request) -> None:
+        if isinstance(request, AddNodeMemory):
+            self.memory.field.value = float(request.memory_bytes)
+
     def requests_for(self, node: Node) -> Iterator[Request]:
         memory_bytes = self._entered_bytes(self.memory)
         reserve_bytes = self._entered_bytes(self.reserve)
