@@ -37,7 +37,7 @@ from hvgui.gui.style.icons import TONE_ICONS
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, with_name
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.requests.checks.start_checks import overcommitment, room_for
+from hvgui.requests.checks.start_checks import overcommitment, room_for, sizes_of
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -83,10 +83,11 @@ class HostMemoryPanel(MetricsPanel):
         vms = self.bridge.cluster.vms
         here = [vm for vm in self.bridge.cluster.vms_on(self.node) if vm in vms]
         others = (vm.id for vm in vms.values() if vm.owner != self.node)
-        for vm in islice(chain(here, others), _MAX_OFFERED_VMS):
-            self.kind.addItem(vm_label(self.bridge.cluster, vms[vm]), int(vm))
-        dynamic = next((row for row, vm in enumerate(here) if vms[vm].memory.settings.dynamic), 0)
-        self.kind.setCurrentIndex(dynamic if here else 0)
+        offered = [vms[vm] for vm in islice(chain(here, others), _MAX_OFFERED_VMS)]
+        for vm in offered:
+            self.kind.addItem(vm_label(self.bridge.cluster, vm), int(vm.id))
+        saving = (row for row, vm in enumerate(offered) if _saves_memory(vm))
+        self.kind.setCurrentIndex(next(saving, 0))
 
     def refresh(self) -> None:
         """Update graph and values."""
@@ -120,6 +121,12 @@ class HostMemoryPanel(MetricsPanel):
         self.answer.show_brief(_memory_brief(cluster, self.node))
         vm = cluster.vms.get(self.kind.currentData())
         self.counter.setText("" if vm is None else _room_text(cluster, self.node, vm))
+
+
+def _saves_memory(vm: VirtualMachine) -> bool:
+    """A VM with a constant demand gains nothing from Dynamic Memory, so it's a poor example of it."""
+    static_bytes, dynamic_bytes = sizes_of(vm)
+    return vm.memory.settings.dynamic and dynamic_bytes < static_bytes
 
 
 def _doubt_brief(cluster: Cluster, node: NodeId) -> Brief | None:

@@ -40,6 +40,7 @@ from hvgui.gui.shell.tour.panel import TourPanel
 from hvgui.gui.style.screen_fit import ScrolledWindow
 from hvgui.gui.style.settings import recent_files, settings
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.requests.checks.start_checks import room_for
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.settings import RenameVm
@@ -89,6 +90,12 @@ def _is_on_fast_way(_user: Newcomer, page: ProcessorComparison) -> bool:
     return _present_ways(page) == [False, True]
 
 
+def _fits_more_with_dynamic_memory(user: Newcomer, panel: HostMemoryPanel) -> bool:
+    cluster = user.cluster
+    room = room_for(cluster, panel.node, cluster.vms[panel.kind.currentData()])
+    return room.dynamic > room.static
+
+
 def _is_refused(_user: Newcomer, dialog: MigrateDialog) -> bool:
     return dialog.refusal.isVisible() and not dialog.buttons.main.isEnabled()
 
@@ -110,7 +117,11 @@ SIGHTS = {
     ),
     4: (
         Sight(DynamicMemoryDialog, ("BUILD01",), lambda user, _: user.bridge.pace.wanted_speed == 10.0),
-        Sight(HostMemoryPanel, ("NODE1 has 9 GB for VMs. Their maximums add up to 10 GB.",)),
+        Sight(
+            HostMemoryPanel,
+            ("NODE1 has 9 GB for VMs. Their maximums add up to 10 GB.",),
+            _fits_more_with_dynamic_memory,
+        ),
     ),
     5: (
         Sight(ExportDialog, holds=lambda _, dialog: dialog.job.exported_folder.parent.name.startswith("hvgui-tour-")),
@@ -161,7 +172,7 @@ SIGHTS = {
     12: (
         Sight(
             NetworkMapTab,
-            ("4 servers and 1 client on one switch",),
+            ("2 Hyper-V nodes, a domain controller and an iSCSI target.",),
             lambda _, tab: list(tab.map.places.machines) == ["iSCSI target", "DC01", "CLIENT01"],
         ),
         Sight(ValidationPanel, holds=_warns_of_shared_network),

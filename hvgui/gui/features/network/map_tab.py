@@ -8,8 +8,12 @@ from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.network import MachineRole
+from hvgui.cluster.results.brief import Brief, Figure
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.switches import SwitchRow, switch_table
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.cards.panels import PageGround, Panel, panel_color
 from hvgui.gui.features.network.map_layout import MapLayout, lay_out
@@ -29,6 +33,7 @@ from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, ScrollArea, hbox, vbox
 from hvgui.gui.widgets.forms.lists import listing
+from hvgui.gui.widgets.message_banner import MessageBanner
 
 _TABLE_WIDTH = 244
 _PANEL_EDGE = 4
@@ -47,8 +52,7 @@ class NetworkMapTab(PageGround):
         self.setObjectName("map")
         self.setAccessibleName(tr("Network map"))
         picture = Panel(self)
-        self.heading = Label(parent=picture, role="section", name="map heading")
-        self.heading.setContentsMargins(12, 4, 12, 0)
+        self.equipment = MessageBanner(self, "map equipment")
         self._scroll = ScrollArea(picture)
         self.map = NetworkMap(cluster_view, self._scroll)
         self._scroll.setWidget(self.map)
@@ -65,8 +69,9 @@ class NetworkMapTab(PageGround):
         self.aside.setLayout(vbox(self.table_title, (self.table, 1), margins=_PANEL_EDGE, spacing=0))
         self._shown: tuple[SwitchRow, ...] | None = None
         self._ref: Ref | None = None
-        picture.setLayout(vbox(self.heading, (self._scroll, 1), self.status, margins=_PANEL_EDGE, spacing=0))
-        self.setLayout(hbox((picture, 1), self.aside, margins=(16, 0, 16, 12), spacing=12))
+        picture.setLayout(vbox((self._scroll, 1), self.status, margins=_PANEL_EDGE, spacing=0))
+        panels = hbox((picture, 1), self.aside, spacing=12)
+        self.setLayout(vbox(self.equipment, (panels, 1), margins=(16, 0, 16, 12), spacing=12))
         self.map.chosen.connect(self._on_chosen)
         self.map.opened.connect(self.opened)
         self.map.menu_wanted.connect(self.menu_wanted)
@@ -90,8 +95,9 @@ class NetworkMapTab(PageGround):
         switch = cluster.surroundings.switch
         rows = switch_table(cluster)
         self.aside.setVisible(bool(switch))
-        self.heading.setVisible(bool(switch))
-        self.heading.setText(_equipment_text(cluster) if switch else "")
+        self.equipment.setVisible(bool(switch))
+        if switch:
+            self.equipment.show_brief(_equipment_brief(cluster), drawing="server-2")
         if rows == self._shown:
             return
         before = {(row.mac, row.port) for row in self._shown or rows}
@@ -141,17 +147,27 @@ class NetworkMapTab(PageGround):
         return counted(count, "The load of {count} node wasn't read.", "The load of {count} nodes wasn't read.")
 
 
-def _equipment_text(cluster: Cluster) -> str:
-    """Count what is connected to the switch of a small lab."""
+def _equipment_brief(cluster: Cluster) -> Brief:
+    """Count what somebody needs to build a small lab. It's information: Validate judges the lab."""
     roles = [machine.role for machine in cluster.surroundings.machines]
-    client_count = roles.count(MachineRole.CLIENT)
+    node_count = len(cluster.nodes)
     target_count = sum(san.network is not None for san in cluster.sans.values())
-    server_count = len(cluster.nodes) + target_count + roles.count(MachineRole.DOMAIN_CONTROLLER)
-    servers = counted(server_count, "{count} server", "{count} servers")
-    if not client_count:
-        return tr("This lab is {servers} on one switch", servers=servers)
-    clients = counted(client_count, "{count} client", "{count} clients")
-    return tr("This lab is {servers} and {clients} on one switch", servers=servers, clients=clients)
+    controller_count = roles.count(MachineRole.DOMAIN_CONTROLLER)
+    parts = [counted(node_count, "{count} Hyper-V node", "{count} Hyper-V nodes")]
+    if controller_count:
+        parts.append(counted(controller_count, "a domain controller", "{count} domain controllers"))
+    if target_count:
+        parts.append(counted(target_count, "an iSCSI target", "{count} iSCSI targets"))
+    elif cluster.sans:
+        parts.append(tr("shared storage"))
+
+    server_count = node_count + target_count + controller_count
+    figures = [Figure(str(server_count), counted(server_count, "server", "servers")), Figure("1", tr("switch"))]
+    if cluster.links:
+        slowest = min(link.bytes_per_second for link in cluster.links.values())
+        figures.append(Figure(format_link_speed(slowest), tr("slowest link")))
+    headline = tr("What it takes to build this test lab")
+    return Brief(headline, Rating.IN_PROGRESS, outcome=f"{list_names(parts)}.", figures=tuple(figures))
 
 
 class NetworkMap(PaintedChart):
