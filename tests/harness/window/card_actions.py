@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from PySide6.QtCore import QPoint, QPointF, Qt
 from PySide6.QtGui import QDragEnterEvent, QDragMoveEvent, QDropEvent
-from PySide6.QtWidgets import QApplication
+from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards.canvas import CardsCanvas
@@ -37,14 +37,24 @@ def point_of(cards: CardsCanvas, ref: Ref) -> QPoint:
 
 def drag_over(cards: CardsCanvas, vms: tuple[VmId, ...], target: Ref) -> bool:
     """Drag the VMs over the target, and return whether they can be dropped there."""
-    data, point = vms_as_mime(vms), point_of(cards, target)
-    QApplication.sendEvent(cards, QDragEnterEvent(point, Qt.DropAction.MoveAction, data, *_HELD))
+    return drag_to_point(cards, vms, point_of(cards, target))
+
+
+def drag_to_point(widget: QWidget, vms: tuple[VmId, ...], point: QPoint) -> bool:
+    """Drag the VMs to a point of any widget, and return whether they can be dropped there."""
+    data = vms_as_mime(vms)
+    QApplication.sendEvent(widget, QDragEnterEvent(point, Qt.DropAction.MoveAction, data, *_HELD))
     move = QDragMoveEvent(point, Qt.DropAction.MoveAction, data, *_HELD)
-    QApplication.sendEvent(cards, move)
+    QApplication.sendEvent(widget, move)
     return move.isAccepted()
 
 
 def drop_on(cards: CardsCanvas, vms: tuple[VmId, ...], target: Ref) -> None:
     """Drop the dragged VMs on the target."""
+    drop_at_point(cards, vms, point_of(cards, target))
+
+
+def drop_at_point(widget: QWidget, vms: tuple[VmId, ...], point: QPoint) -> None:
+    """Drop the dragged VMs at a point of any widget."""
     data = vms_as_mime(vms)
-    QApplication.sendEvent(cards, QDropEvent(QPointF(point_of(cards, target)), Qt.DropAction.MoveAction, data, *_HELD))
+    QApplication.sendEvent(widget, QDropEvent(QPointF(point), Qt.DropAction.MoveAction, data, *_HELD))

@@ -7,11 +7,14 @@ from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
 from barely_read import barely_read, barely_read_record
+from card_actions import drag_to_point, drop_at_point
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
 from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.requests.migration.storage_migration import MoveStorage
 from small_cluster import small_record, small_vm
 from user_actions import answer_text, main_button, run_command, select_object, visible_page, visible_widget
 
@@ -62,6 +65,20 @@ def test_keyboard_reaches_every_part_and_opens_a_volume(qtbot, furnished):
     qtbot.keyClick(hardware.storage, Qt.Key.Key_Down)
     qtbot.keyClick(hardware.storage, Qt.Key.Key_Return)
     qtbot.waitUntil(lambda: app.window.panes.details.ref == Ref(Kind.VOLUME, 0))
+
+
+@pytest.mark.thorough
+def test_vm_that_is_dropped_on_a_volume_moves_its_storage_there(qtbot, furnished):
+    record = small_record(profile=PROFILES["2019"])
+    lun = replace(record.luns[0], id=9, name="Second LUN")
+    volume = replace(record.volumes[0], id=1, name="Volume2", lun=lun.id)
+    app = furnished(replace(record, luns=(*record.luns, lun), volumes=(*record.volumes, volume)))
+    storage = _page_of(app, 0).hardware.storage
+    point = storage.spots()[1].rect.center().toPoint()
+    assert drag_to_point(storage, (0,), point)
+    drop_at_point(storage, (0,), point)
+    job = visible_widget(app, JobDialog).job
+    qtbot.waitUntil(lambda: job.draft.requests == (MoveStorage(0, volume.id),))
 
 
 @pytest.mark.thorough

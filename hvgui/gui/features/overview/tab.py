@@ -123,6 +123,7 @@ class OverviewTab(PageGround):
         hardware.command_wanted.connect(self.command_wanted)
         hardware.correction_wanted.connect(self.correction_wanted)
         hardware.storage.opened.connect(self.opened)
+        hardware.storage.dropped_on_volume.connect(self.cards.dropped_on_volume)
         hardware.storage.menu_wanted.connect(self._open_storage_menu)
         self._row.addWidget(hardware, 1)
         graphs = self.node_graphs = NodeGraphs(self._view.bridge, self)

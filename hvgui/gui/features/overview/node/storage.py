@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from functools import partial
 from typing import NamedTuple
 
-from PySide6.QtCore import QPointF, QRectF
-from PySide6.QtGui import QPainter, QRegion
+from PySide6.QtCore import QPointF, QRectF, Signal
+from PySide6.QtGui import QDragEnterEvent, QDragMoveEvent, QDropEvent, QPainter, QRegion
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -27,6 +27,7 @@ from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.tree_model import vms_of_mime
 
 _ROW_PADDING = 6
 _GAP = 12
@@ -104,9 +105,13 @@ def _with_state(cluster: Cluster, row: StorageRow, ref: Ref) -> StorageRow:
 class StorageBars(PaintedChart):
     """A row for each place. Volumes and LUNs can be opened, and have their menus."""
 
+    dropped_on_volume = Signal(object, object)
+    """Emitted with VMs and the Ref of the volume that they were dropped on."""
+
     def __init__(self, parent: QWidget) -> None:
         super().__init__("node storage", tr("Storage"), parent)
         self.rows: tuple[StorageRow, ...] = ()
+        self.setAcceptDrops(True)
 
     @property
     def row_height(self) -> int:
@@ -134,6 +139,28 @@ class StorageBars(PaintedChart):
         """Calculate the row, because there can be hundreds."""
         number = int(place.y() // self.row_height)
         return number if 0 <= number < len(self.rows) else None
+
+    def _volume_at(self, place: QPointF) -> Ref | None:
+        number = self.item_at(place)
+        ref = None if number is None else self.rows[number].ref
+        return ref if ref is not None and ref.kind is Kind.VOLUME else None
+
+    def dragEnterEvent(self, event: QDragEnterEvent) -> None:
+        """Take VMs. Files are left to the window."""
+        event.setAccepted(bool(vms_of_mime(event.mimeData())))
+
+    def dragMoveEvent(self, event: QDragMoveEvent) -> None:
+        """Mark the volume under the pointer."""
+        is_on_volume = self._volume_at(event.position()) is not None
+        self.show_chosen(self.item_at(event.position()) if is_on_volume else None)
+        event.setAccepted(is_on_volume)
+
+    def dropEvent(self, event: QDropEvent) -> None:
+        """Ask for the dialog that moves their storage. It has the checks and the forecast."""
+        volume = self._volume_at(event.position())
+        event.setAccepted(volume is not None)
+        if volume is not None:
+            self.dropped_on_volume.emit(vms_of_mime(event.mimeData()), volume)
 
     def paint(self, painter: QPainter, visible: QRegion) -> None:
         inks = self.inks
