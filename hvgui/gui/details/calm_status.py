@@ -21,6 +21,7 @@ from hvgui.gui.details.status import NOTHING_TO_SAY, SHOW_OBJECT, Status, Status
 from hvgui.gui.details.volume_status import VolumeStatus
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.following import is_unanswered
+from hvgui.gui.model.labels.processors import is_count_known
 from hvgui.gui.model.labels.vms import ref_name, vm_status
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.looks.look import Look
@@ -57,7 +58,7 @@ class CalmStatus(QObject):
         if ref.kind is Kind.VM:
             return self._of_vm(view.cluster.vms[ref.vm])
         if ref.kind is Kind.NODE and view.cluster.nodes[ref.node].is_up:
-            return self._with_forecast(ref, _state_sentence(ref_name(view.cluster, ref), state_text(view, ref)))
+            return self._with_forecast(ref, _node_sentence(view, ref))
         self.stop()
         if ref.kind in (Kind.CLUSTER, Kind.SERVICES) and is_simulated() and not view.cluster.vms:
             return _first_steps()
@@ -135,6 +136,19 @@ def _first_steps() -> Status:
     import_vm = StatusAction(tr("Import with new ID..."), "file.import-vm", refs)
     advice = tr("Create or import one, and then right-click it to migrate it, add a disk or change its memory.")
     return Status(tr("This lab has no virtual machines yet"), advice, actions=(create, import_vm))
+
+
+def _node_sentence(view: ClusterView, ref: Ref) -> str:
+    """Processors that were paid for and stay idle are news, also on a healthy node."""
+    cluster = view.cluster
+    node = cluster.nodes[ref.node]
+    state = _state_sentence(node.name, state_text(view, ref))
+    count = node.processor.logical
+    used_count = cluster.profile.limits.used_logical_processors(count)
+    if used_count == count or not is_count_known(cluster, node):
+        return state
+    template = "{state}, but Hyper-V uses only {used} of its {count} logical processors"
+    return tr(template, state=state, used=f"{used_count:,}", count=f"{count:,}")
 
 
 def _state_sentence(name: str, state: str) -> str:

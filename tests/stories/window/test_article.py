@@ -96,6 +96,10 @@ def _fits_more_with_dynamic_memory(user: Newcomer, panel: HostMemoryPanel) -> bo
     return room.dynamic > room.static
 
 
+def _status_of(user: Newcomer) -> str:
+    return user.app.window.panes.page.status_line.sentence
+
+
 def _is_refused(_user: Newcomer, dialog: MigrateDialog) -> bool:
     return dialog.refusal.isVisible() and not dialog.buttons.main.isEnabled()
 
@@ -112,7 +116,8 @@ SIGHTS = {
     3: (
         Sight(ProcessorPicture, holds=lambda _, picture: "= 12" in picture.summary()),
         Sight(
-            ProcessorPicture, holds=lambda _, picture: "= 48" in picture.summary() and "at most 32" in picture.summary()
+            ProcessorPicture,
+            holds=lambda user, picture: "= 48" in picture.summary() and "only 32 of its 48" in _status_of(user),
         ),
     ),
     4: (
