@@ -305,6 +305,8 @@ class Cluster:
         kind = type(record)
         key = getattr(record, "id", None)
         if kind in _SETTINGS:
+            if kind is FactGaps and record is not self.gaps:
+                self.remembered = {}
             setattr(self, _SETTINGS[kind], record)
         else:
             if isinstance(record, (Link, StoragePath, NodeDrive, DetachedDisk, VirtualSwitch)):
@@ -683,7 +685,7 @@ def _is_reached_as(vm: VirtualMachine, host: str) -> bool:
 
 
 def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:
-    """Cache the results of a function until a node, a network, a link, a SAN, a path or the use of a LUN changes.
+    """Cache the results of a function until a node, a network, a link, a SAN, a path, a LUN's use or the gaps change.
 
     The function must not read any other part of the cluster, and callers must not modify its results.
     """

@@ -366,11 +366,6 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     usual_amount: int = 0
     """What other nodes have, if that shows the fault."""
 
-    @property
-    def has_link_left(self) -> bool:
-        """Return whether the fault is an adapter team that has lost some of its links, but not all."""
-        return self.kind is BadState.ADAPTER_DOWN and self.amount > 0
-
 
 class Check(enum.Enum):
     """How labs before 0.8 noted what Health could check. `earlier_records.py` translates each into its topic."""

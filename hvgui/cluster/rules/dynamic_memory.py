@@ -119,16 +119,6 @@ def is_driver_silent(vm: VirtualMachine) -> bool:
     return vm.memory_status is _SILENT
 
 
-def is_stuck(vm: VirtualMachine) -> bool:
-    """Return whether a VM has Dynamic Memory, but its guest didn't take any when the real VM was read."""
-    return vm.memory_status is _STUCK and vm.memory.settings.dynamic
-
-
-def reachable_bytes(vm: VirtualMachine) -> int:
-    """Return the most memory that a guest can get. One that takes none keeps what it has, or what it starts with."""
-    return vm.memory_bytes if is_stuck(vm) else vm.memory.settings.most_bytes
-
-
 def is_held_by_task(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a task needs the VM's memory to keep its size, as a migration does. Work on its disks doesn't."""
     if vm.task is None:

@@ -1,13 +1,12 @@
 """The effects of requests, such as starting a VM or draining a node, which findings of Health can endanger.
 
-`health_checks.py` names the actions that each check endangers, and `Request.effects` those that a request takes.
+The catalogue in `health` names the actions that each check endangers, and `Request.effects` those of a request.
 """
 
 from __future__ import annotations
 
 import enum
 from collections.abc import Collection, Iterable, Sequence
-from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
@@ -16,9 +15,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, first_virtual_disk, reserves_memory_file
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-
-if TYPE_CHECKING:
-    from hvgui.cluster.rules.volume_space import StoragePlace
 
 
 class RequestAction(enum.IntEnum):
@@ -101,14 +97,6 @@ def writing(node: NodeId, files: Sequence[VirtualDisk]) -> Effect:
     volumes = dict.fromkeys(file.volume for file in files if file.volume is not None)
     local_paths = tuple(file.path for file in files if file.local_node == node)
     return Effect(RequestAction.WRITE, (), (node,), tuple(volumes), local_paths)
-
-
-def writing_in(node: NodeId, places: Sequence[StoragePlace]) -> Effect:
-    """Return the effect of writing files that have no records yet."""
-    volumes = dict.fromkeys(place.volume for place in places if place.volume is not None)
-    return Effect(
-        RequestAction.WRITE, (), (node,), tuple(volumes), tuple(place.drive for place in places if place.drive)
-    )
 
 
 def writing_disks(vm: VirtualMachine) -> Effect:

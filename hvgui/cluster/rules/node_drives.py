@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
@@ -67,6 +67,16 @@ def is_on_system_drive(cluster: Cluster, node: NodeId, path: str) -> bool:
 def system_drive_of(cluster: Cluster, node: NodeId) -> NodeDrive | None:
     """Return the drive that a node's Windows runs from. None: it wasn't read."""
     return cluster.node_drives.get((node, f"{cluster.nodes[node].system_drive.lower()}\\"))
+
+
+def with_present_drives(cluster: Cluster, recorded: Iterable[ReportedFault]) -> list[ReportedFault]:
+    """Return recorded faults, together with those of the system drives as they are in the lab now."""
+    # A stored lab has a full system drive as a recorded fault, which counts until the drive has a record.
+    with_record = {node.name for node in cluster.nodes.values() if system_drive_of(cluster, node.id)}
+    kept = (
+        fault for fault in recorded if fault.kind is not BadState.SYSTEM_DRIVE_FULL or fault.name not in with_record
+    )
+    return [*kept, *system_drive_faults(cluster)]
 
 
 def system_drive_faults(cluster: Cluster) -> Iterator[ReportedFault]:

@@ -18,6 +18,7 @@ from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.connectivity import can_communicate
+from hvgui.cluster.rules.reported_faults import faults_of
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 
@@ -61,9 +62,7 @@ def switch_named(cluster: Cluster, name: str) -> VirtualSwitch | None:
 
 def switch_kind_on(cluster: Cluster, switch: VirtualSwitch, node: NodeId) -> SwitchKind:
     """Return the kind that a switch has on one node. A real one can have lost its uplink there."""
-    for fault in cluster.gaps.faults:
-        if fault.kind is not BadState.SWITCH_NOT_EXTERNAL:
-            continue
+    for fault in faults_of(cluster, BadState.SWITCH_NOT_EXTERNAL):
         if fault.name == cluster.nodes[node].name and fault.part == switch.name:
             if fault.state == SwitchKind.INTERNAL.value:
                 return SwitchKind.INTERNAL
@@ -167,17 +166,11 @@ def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
     return tuple(users)
 
 
+@remembered
 def unbound_switches(cluster: Cluster) -> set[tuple[NodeId, str]]:
     """Return the nodes and names of the switches that are only external on other nodes."""
-    unbound: set[tuple[NodeId, str]]
-    gaps, unbound = cluster.remembered.get(unbound_switches, (None, None))
-    if gaps is not cluster.gaps:
-        faults = (fault for fault in cluster.gaps.faults if fault.kind is BadState.SWITCH_NOT_EXTERNAL)
-        unbound = {
-            (node.id, fault.part) for fault in faults for node in cluster.nodes.values() if node.name == fault.name
-        }
-        cluster.remembered[unbound_switches] = (cluster.gaps, unbound)
-    return unbound
+    faults = faults_of(cluster, BadState.SWITCH_NOT_EXTERNAL)
+    return {(node.id, fault.part) for fault in faults for node in cluster.nodes.values() if node.name == fault.name}
 
 
 # Networks that VMs have lost

@@ -1,4 +1,4 @@
-"""Whether a lab stands for a real cluster, and where a VM has its DVD drives if that wasn't read."""
+"""Whether a lab stands for a real cluster, where a real VM has its DVD drives, and how much memory it can get."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, Slot
+from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
 
 _IDE_DVD_SLOTS = ((Controller.IDE, 1, 0), (Controller.IDE, 1, 1), (Controller.IDE, 0, 1))
@@ -34,3 +35,13 @@ def dvd_slots_of(vm: VirtualMachine) -> tuple[Slot, ...]:
     if not vm.discs:
         return tuple(slot for slot in _IDE_DVD_SLOTS[:1] if slot not in taken)
     return tuple(slot for slot in _IDE_DVD_SLOTS if slot not in taken)[: len(vm.discs)]
+
+
+def is_stuck(vm: VirtualMachine) -> bool:
+    """Return whether a VM has Dynamic Memory, but its guest didn't take any when the real VM was read."""
+    return vm.memory_status is ReportedMemoryStatus.STUCK and vm.memory.settings.dynamic
+
+
+def reachable_bytes(vm: VirtualMachine) -> int:
+    """Return the most memory that a guest can get. One that takes none keeps what it has, or what it starts with."""
+    return vm.memory_bytes if is_stuck(vm) else vm.memory.settings.most_bytes

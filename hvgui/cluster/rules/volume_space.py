@@ -6,7 +6,7 @@ VM, `known_room` what may be shown as free, and `place_size` what may be shown a
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -18,6 +18,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKey, DiskKind, NodeDrive, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, first_virtual_disk, memory_file_bytes
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.node_drives import (
     SYSTEM_DRIVE_RESERVE_BYTES,
@@ -410,3 +411,11 @@ class SpaceLedger:
                     )
                 shared_files.add(disk.key)
             yield space
+
+
+def writing_in(node: NodeId, places: Sequence[StoragePlace]) -> Effect:
+    """Return the effect of writing files that have no records yet."""
+    volumes = dict.fromkeys(place.volume for place in places if place.volume is not None)
+    return Effect(
+        RequestAction.WRITE, (), (node,), tuple(volumes), tuple(place.drive for place in places if place.drive)
+    )

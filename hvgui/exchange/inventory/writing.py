@@ -16,7 +16,7 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import BadState, Topic
 from hvgui.cluster.records.network import Link, SwitchKind
 from hvgui.cluster.records.nodes import DrainState, InstallationOption, Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel
@@ -26,10 +26,10 @@ from hvgui.cluster.records.vm_settings import LoadCurve, MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
 from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.rules.knowledge.details import may_lack_components
-from hvgui.cluster.rules.knowledge.fault_doubts import locked_vms
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve
 from hvgui.cluster.rules.quorum import model_of, witness_lun
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.switches import every_switch, switch_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.atomic_write import write_files_atomically
@@ -124,7 +124,7 @@ def inventory_of(
     cluster = Cluster(record)
     clustered = [(vm, names[vm.id]) for vm in record.vms if vm.id in names]
     members = [node for node in record.nodes if node.is_member]
-    locked = locked_vms(cluster)
+    locked = vms_with(cluster, BadState.ROLE_LOCKED)
     old_hosts = last_known_marks(record.gaps, Topic.NODE)
     old_vms = last_known_marks(record.gaps, Topic.VMS)
     inventory: dict[str, Value] = {

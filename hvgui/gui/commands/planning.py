@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.requests.checks.needed_files import WRITES_TO_PARENT
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ

@@ -7,12 +7,13 @@ from functools import partial
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QFrame, QWidget
 
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, show_first, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
-from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthReport
 
 _MAX_ROWS = 3
 

@@ -12,12 +12,12 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Remark, extended
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.problems import Problem, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.join import endangering, warnings_of
-from hvgui.requests.health.report import HealthSeverity
 
 
 def restart_warnings(before: Cluster, tasks: Iterable[Task]) -> list[Problem]:

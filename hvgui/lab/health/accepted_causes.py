@@ -8,11 +8,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import AcceptedCauses, CapacityQuestion
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.values.ids import VmId
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.findings.parts import CRITICAL
-from hvgui.requests.health.report import HealthFinding, Urgency
+from hvgui.requests.health.report import HealthFinding
 
 
 def with_accepted_causes(

@@ -15,6 +15,7 @@ from hvgui.cluster.records.gaps import PATH_STATES, FactGap, Question, Topic
 from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.results.maintenance_plan import FindingKind
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.verdict import (
     OF_RULE_ALONE,
     ReasonCode,
@@ -49,7 +50,7 @@ from hvgui.requests.checks.storage_checks import vms_on_san
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, about, count_of, of_cluster, of_vms, some_vms
-from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix
 from hvgui.requests.verdicts.failure_text import (
     state_each_place,
 )

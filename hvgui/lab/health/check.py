@@ -17,11 +17,13 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.gaps import BadState, Question
 from hvgui.cluster.records.past_readings import Reading
 from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.knowledge.gaps import doubts
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
@@ -38,7 +40,7 @@ from hvgui.lab.health.findings.capacity import capacity_findings
 from hvgui.lab.health.findings.growth import growth_findings
 from hvgui.lab.health.findings.migration_networks import migration_network_findings
 from hvgui.lab.health.findings.pool_findings import pool_findings
-from hvgui.lab.health.findings.present import present_findings, vms_without_volume
+from hvgui.lab.health.findings.present import present_findings, symptom_keys, vms_on_one_connection, vms_without_volume
 from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
 from hvgui.lab.health.findings.space import space_findings
@@ -54,16 +56,11 @@ from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.findings.conditions import (
-    condition_findings,
-    symptom_keys,
-    vms_on_one_connection,
-    vms_without_switch,
-)
+from hvgui.requests.findings.faults import open_fault_findings
 from hvgui.requests.findings.nodes import system_drive_findings
 from hvgui.requests.findings.own_shares import own_share_findings
 from hvgui.requests.findings.parts import CRITICAL
-from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthReport
 
 Progress = Callable[[float], None]
 """Gets the share that is done. It may raise an exception to cancel."""
@@ -174,7 +171,8 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
     explained = {VmId(thing.id) for thing in objects if thing.kind == "vm"}
     explained |= vms_without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
-    explained |= vms_without_switch(evidence.cluster)
+    explained |= vms_with(evidence.cluster, BadState.SWITCH_UNKNOWN)
+    grouped_faults = open_fault_findings(evidence.cluster, are_grouped=True)
     findings = [
         *present_findings(evidence, explained),
         *space_findings(evidence),
@@ -184,7 +182,7 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         *quorum_findings(evidence),
         *setting_findings(evidence.cluster),
         *migration_network_findings(evidence.cluster),
-        *(with_lost_nodes(evidence.cluster, finding) for finding in condition_findings(evidence.cluster)),
+        *(with_lost_nodes(evidence.cluster, finding) for finding in grouped_faults),
         *system_drive_findings(evidence.cluster, evidence.cluster.nodes),
         *bound,
         *capacity_findings(evidence, explained),

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
-from hvgui.cluster.rules.health_checks import HEALTH_CHECKS, HealthCheck
+from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS
+from hvgui.cluster.rules.health.check import HealthCheck
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.knowledge.gap_index import is_missed_on_its_own

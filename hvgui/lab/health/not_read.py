@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy, is_of_absent_nodes, open_gaps
 from hvgui.cluster.values.names import list_names
@@ -18,7 +19,7 @@ from hvgui.requests.findings.parts import (
     INFO,
     offered,
 )
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.nodes.corrections import CorrectNodeMemory
 from hvgui.requests.vms.corrections import ConfirmTable
 

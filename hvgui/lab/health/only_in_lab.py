@@ -16,12 +16,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import NODE_NEEDED
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.past_readings import ClusterAsRead, Reading, Readings
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.knowledge.sources import SIZES, Subject, inputs_of, is_tried
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
 from hvgui.lab.messages.as_read import record_as_read
-from hvgui.requests.health.report import HealthFinding, HealthSeverity, RealFinding
+from hvgui.requests.health.report import HealthFinding, RealFinding
 
 NOT_READ = "not-read"
 """The kind of the findings on what the import couldn't read."""

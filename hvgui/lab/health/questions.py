@@ -1,4 +1,4 @@
-"""Notes on each finding which questions it affects, such as failover or quorum, as `health_checks.py` declares."""
+"""Notes on each finding which questions it affects, such as failover or quorum, as the catalogue declares."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, Question
-from hvgui.cluster.rules.health_checks import check_of
+from hvgui.cluster.rules.health.catalogue import check_of
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.requests.health.report import HealthFinding
 
@@ -24,7 +24,7 @@ def with_questions(cluster: Cluster, findings: Iterable[HealthFinding]) -> Itera
         if check is None and finding.is_gap:
             yield finding
         elif check is None:
-            _log.error("The finding %s has no row in health_checks.py", finding.key)
+            _log.error("The finding %s has no entry in the catalogue", finding.key)
             yield replace(finding, questions=tuple(Question))
         elif check.doubt and not _is_about(finding, doubted.get(check.kinds[0], set())):
             yield finding  # Its VM is off, for example, or its team has a link left.

@@ -12,6 +12,7 @@ from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, NightFinding
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, leaving_vms, maintaining
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -24,7 +25,6 @@ from hvgui.requests.findings.unknowns import (
     not_checked_of,
     unknown_warnings,
 )
-from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _PREFLIGHT_STOPS = "The runbook's preflight stops until you do, or accept the risk with -Ignore."

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Link
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.results.validation import ValidationFinding, Verdict
 from hvgui.cluster.rules.storage_access import storage_networks
 from hvgui.requests.checks.migration_networks import migration_network
-from hvgui.requests.health.report import HealthSeverity, Urgency
 
 KEYS_OF_CAUSES: dict[str, dict[str, str]] = {
     "network.configuration": {

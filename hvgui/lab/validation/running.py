@@ -40,7 +40,7 @@ from hvgui.lab.validation import (
 from hvgui.lab.validation.bases import ANYTHING, BASES, FROM_ASSUMPTION
 from hvgui.lab.validation.causes import with_severity
 from hvgui.lab.validation.definitions import APPLIES_BY, ValidatedCluster, ValidationTest, failure_finding
-from hvgui.lab.validation.reported_states import reported_state_findings
+from hvgui.lab.validation.shared_findings import reported_state_findings
 from hvgui.lab.validation.unknowns import UnknownFact
 from hvgui.lab.workers.pacing import wall_time
 
@@ -173,7 +173,7 @@ def _limited_findings(test: ValidationTest, subject: ValidatedCluster) -> Iterat
     """Return the first findings, plus one that counts the rest and has the most serious of their verdicts."""
     further_count = 0
     worst_verdict = Verdict.SUCCESS
-    findings = chain(reported_state_findings(subject, test.id), test.check(subject))
+    findings = chain(reported_state_findings(subject.cluster, test.id), test.check(subject))
     certain_findings = (finding for finding in findings if not _is_assumed(finding, subject))
     for number, finding in enumerate(certain_findings):
         if number < MAX_FINDINGS:

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidatedObject, ValidationFinding, Verdict
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE
+from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.lab.validation.definitions import Examined, examined
+from hvgui.requests.findings.faults import findings_on
 from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.report import HealthFinding
 
@@ -55,3 +59,17 @@ def from_finding(finding: HealthFinding, code: str, about: str = "", *, fails_te
 
 def _verdict(rating: Rating) -> Verdict:
     return Verdict.FAILED if rating is Rating.BAD else Verdict.WARNING
+
+
+def reported_state_findings(cluster: Cluster, test_id: str) -> Iterator[ValidationFinding]:
+    """Yield the findings on the faults that a real cluster has reported, and whose entries name this test."""
+    rules = {
+        kind.finding_kind: rule
+        for kind, rule in RULE_OF_STATE.items()
+        if CHECK_OF_KIND[kind.finding_kind].validate == test_id
+    }
+    if not rules:
+        return
+    faults = (fault for fault in open_faults(cluster) if fault.kind.finding_kind in rules)
+    for finding in findings_on(cluster, faults):
+        yield from_finding(finding, "reported", fails_test=rules[finding.kind].fails_test)

@@ -12,6 +12,7 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
@@ -20,7 +21,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import runs_version
 from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.fault_doubts import locked_vms
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.versions import needs_slat, release_of, version_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -116,7 +117,7 @@ def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:
         return True
     if vm.devices and any(device_problems(cluster, vm)):
         return True
-    if cluster.gaps.faults and vm.id in locked_vms(cluster):
+    if cluster.gaps.faults and vm.id in vms_with(cluster, BadState.ROLE_LOCKED):
         return True
     return bool(cluster.affinity.rules and cluster.affinity.of(vm.id, AffinityKind.SAME_NODE))
 

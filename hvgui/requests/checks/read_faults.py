@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import BadState, FactGaps
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.requests.checks.storage_checks import without_room
 from hvgui.requests.core.problems import Problem, warning
 
@@ -19,7 +19,7 @@ def unknown_cause(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return a sentence if a VM was read as down, and the lab doesn't know why."""
     if vm.read_fault not in _STATES:
         return ""
-    if vm.id in _with_logged_failure(cluster):
+    if vm.id in vms_with(cluster, BadState.START_FAILED):
         return f"{vm.name} was {_STATES[vm.read_fault]} when the cluster was read, and Windows logged an error."
     return _sentence(vm.name, _STATES[vm.read_fault])
 
@@ -46,16 +46,6 @@ def stays_down(cluster: Cluster, vm: VirtualMachine) -> bool:
     if vm.read_fault is ReadFault.NO_ROOM:
         return bool(without_room(cluster, vm))
     return vm.has_unknown_fault
-
-
-def _with_logged_failure(cluster: Cluster) -> frozenset[VmId | None]:
-    """Return the VMs whose failure is in Windows' logs. The result is cached, because thousands can have failed."""
-    known: tuple[FactGaps, frozenset[VmId | None]] | None = cluster.remembered.get(_with_logged_failure)
-    if known is None or known[0] is not cluster.gaps:
-        vms = frozenset(fault.vm for fault in cluster.gaps.faults if fault.kind is BadState.START_FAILED)
-        known = cluster.gaps, vms
-        cluster.remembered[_with_logged_failure] = known
-    return known[1]
 
 
 def _sentence(subject: str, state: str) -> str:

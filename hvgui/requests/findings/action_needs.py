@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.rules.effects import Effect, RequestAction, leaving_vms
-from hvgui.cluster.rules.health_checks import HEALTH_CHECKS
+from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS
 from hvgui.cluster.rules.knowledge.gap_topics import DOUBTS_ABOUT_FAULTS
 from hvgui.cluster.rules.quorum import members
 from hvgui.requests.core.needs import NODE_STATE, ROOM_FOR_VMS, STATES, Facts, Needs

@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import drive_name, drive_warning, health, offline_without
@@ -14,7 +15,7 @@ from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.parts import CRITICAL, WARNING, about, key_of, of_node
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 
 
 def weak_drive_findings(cluster: Cluster, _effect: Effect) -> Iterator[HealthFinding]:

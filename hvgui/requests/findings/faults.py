@@ -1,105 +1,172 @@
-"""Finds the faults, read from a real cluster, that endanger what a request does."""
+"""Builds the findings on faults that were read from a real cluster, and finds those that endanger a request.
+
+What differs between kinds of fault is in their `FaultRule`, in the catalogue of `cluster/rules/health`.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Hashable, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import BadState, FactGaps, ReportedFault
-from hvgui.cluster.records.storage import NodeDrive
+from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE
+from hvgui.cluster.rules.health.check import Each, FaultRule, volume_of
 from hvgui.cluster.rules.knowledge.gaps import open_faults
-from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.rules.node_drives import with_present_drives
 from hvgui.cluster.values.ids import VmId
-from hvgui.requests.findings.conditions import OF_VOLUMES, by_cause, condition_finding, is_harmless
-from hvgui.requests.findings.reported import reported_findings
-from hvgui.requests.health.report import HealthFinding
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.requests.findings.parts import count_of, key_of, of_cluster, of_node, of_pool, of_vms, of_volume
+from hvgui.requests.health.report import HealthFinding, HealthFix
+
+_MAX_DETAILS = 20
+_SYSTEM_DRIVE = CHECK_OF_KIND[BadState.SYSTEM_DRIVE_FULL.finding_kind]
+
+
+def open_fault_findings(cluster: Cluster, *, are_grouped: bool) -> Iterator[HealthFinding]:
+    """Yield the findings that faults share, or those of single faults. Health lists them in different places."""
+    kinds = {kind for kind, rule in RULE_OF_STATE.items() if (rule.each is not Each.FAULT) == are_grouped}
+    return findings_on(cluster, (fault for fault in open_faults(cluster) if fault.kind in kinds))
+
+
+def findings_on(cluster: Cluster, faults: Iterable[ReportedFault]) -> Iterator[HealthFinding]:
+    """Yield one finding for each cause among those of these faults that still apply."""
+    return (_finding(cluster, cause) for cause in _by_cause(cluster, faults))
+
+
+def _by_cause(cluster: Cluster, faults: Iterable[ReportedFault]) -> list[list[ReportedFault]]:
+    """Return the faults that still apply, with those of one finding together. Single ones come first."""
+    single = []
+    grouped = defaultdict(list)
+    for fault in faults:
+        rule = RULE_OF_STATE.get(fault.kind)
+        if rule is None or not rule.applies(cluster, fault):
+            continue
+        if rule.is_of_volume and volume_of(cluster, fault) is None:
+            continue
+        if rule.each is Each.FAULT:
+            single.append([fault])
+        else:
+            grouped[fault.kind, _cause_name(cluster, rule, fault)].append(fault)
+    causes = (*single, *grouped.values())
+    return [cause for cause in causes if len(cause) > 1 or not RULE_OF_STATE[cause[0].kind].is_between_vms]
+
+
+def _cause_name(cluster: Cluster, rule: FaultRule, fault: ReportedFault) -> str:
+    """Return how the key of a fault's finding ends. Accepted risks are stored by key, so that must never change."""
+    if rule.each is Each.CLUSTER:
+        return ""
+    if rule.each is Each.PART:
+        return fault.part.casefold()
+    if rule.each is Each.FAULT and fault.vm is not None:
+        return cluster.vms[fault.vm].name
+    return fault.name.casefold()
+
+
+def _finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding:
+    """Return the finding on faults with one cause."""
+    first = faults[0]
+    rule = RULE_OF_STATE[first.kind]
+    names = {fault.name for fault in faults}
+    parts = list(dict.fromkeys(fault.part for fault in faults))
+    nodes = [node for node in cluster.nodes.values() if node.name in names]
+    vms = of_vms(cluster, (fault.vm for fault in faults if fault.vm is not None))
+    objects = [*map(of_node, nodes), *vms]
+    who = [thing.name for thing in objects] or [first.name]
+    if rule.is_of_volume:
+        objects += (of_volume(volume) for volume in cluster.volumes.values() if volume.name in parts)
+    if first.kind.is_of_pool and cluster.has_pool:
+        objects = [of_pool(cluster)]
+    vms_affected = len(vms)
+    if rule.exposes_vms:
+        vms_affected += sum(cluster.vms[vm].is_running for node in nodes for vm in cluster.vms_on(node.id))
+    words = _words(rule, faults, who, parts)
+    details = [line for fault in faults for line in rule.details(cluster, fault)] if rule.details else []
+    name = _cause_name(cluster, rule, first)
+    return HealthFinding(
+        key_of(first.kind.finding_kind, name) if name else first.kind.finding_kind,
+        _severity(cluster, rule, faults),
+        rule.title.format_map(words),
+        rule.consequence.format_map(words),
+        tuple(objects) or (of_cluster(cluster),),
+        HealthFix(rule.advice.format_map(words)),
+        rule.urgency,
+        vms_affected,
+        details=tuple(details[:_MAX_DETAILS]),
+        explains=rule.explains,
+        endangers_instead=() if all(map(rule.is_harmless, faults)) else None,
+    )
+
+
+def _severity(cluster: Cluster, rule: FaultRule, faults: Sequence[ReportedFault]) -> HealthSeverity:
+    if isinstance(rule.severity, HealthSeverity):
+        return rule.severity
+    return min((rule.severity(cluster, fault) for fault in faults), key=list(HealthSeverity).index)
+
+
+def _words(rule: FaultRule, faults: Sequence[ReportedFault], who: list[str], parts: list[str]) -> dict[str, object]:
+    """Return the values for the texts of a finding."""
+    fault = min(faults, key=lambda fault: fault.amount) if rule.unit else faults[0]
+    return {
+        "who": list_names(who),
+        "has": plural(len(who), "has", "have"),
+        "is": plural(len(who), "is", "are"),
+        "parts": list_names(parts),
+        "fault": fault,
+        "count": count_of(fault.amount, rule.unit),
+        "value": rule.value and rule.value(faults),
+    }
+
+
+# The faults that endanger a request
 
 
 class _FaultIndex(NamedTuple):
-    """The faults that endanger one action."""
+    """The faults that endanger one action. A group is one fault of a VM, or those of VMs that have the same part."""
 
-    gaps: FactGaps
-    drives: tuple[NodeDrive, ...]
-    by_vm: dict[VmId, list[ReportedFault]]
-    by_mac_address: dict[str, list[ReportedFault]]
+    groups_of_vm: dict[VmId, list[Hashable]]
+    faults_of_group: dict[Hashable, list[ReportedFault]]
     others: list[ReportedFault]
 
 
 def fault_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on the faults that endanger an effect. Those on VMs name only the effect's own VMs."""
-    index = _fault_index(cluster, effect.action)
-    if index.by_vm:
-        faults = _vm_faults(cluster, index, effect)
-        yield from reported_findings(cluster, faults)
-        for group in by_cause(cluster, faults):
-            yield condition_finding(cluster, group)
-    affecting = [fault for fault in index.others if not is_harmless(fault) and _affects(cluster, index, fault, effect)]
-    if affecting:
-        yield from reported_findings(cluster, affecting)
-        for group in by_cause(cluster, index.others):
-            if any(fault in affecting for fault in group):
-                yield condition_finding(cluster, group)
+    groups_of_vm, faults_of_group, others = _endangering_faults(cluster, effect.action)
+    if groups_of_vm:
+        groups = dict.fromkeys(group for vm in effect.vms for group in groups_of_vm.get(vm.id, ()))
+        faults = (fault for group in groups for fault in faults_of_group[group])
+        yield from findings_on(cluster, (fault for fault in faults if fault.vm in cluster.vms))
+    if effect.action in _SYSTEM_DRIVE.endangers:
+        others = with_present_drives(cluster, others)
+    if concerning := {fault for fault in others if _concerns(cluster, fault, effect)}:
+        for cause in _by_cause(cluster, others):
+            if not concerning.isdisjoint(cause):
+                yield _finding(cluster, cause)
 
 
-def _fault_index(cluster: Cluster, action: RequestAction) -> _FaultIndex:
-    """Return the cached index. Thousands of VMs can have faults, and plans check thousands of migrations."""
-    index: _FaultIndex | None = cluster.remembered.get((_fault_index, action))
-    # The space of drives changes often, and only matters for a few actions.
-    drives: tuple[NodeDrive, ...] = ()
-    if action in CHECK_OF_KIND[BadState.SYSTEM_DRIVE_FULL.finding_kind].endangers:
-        drives = tuple(cluster.node_drives.values())
-    if index is not None and index.gaps is cluster.gaps and index.drives == drives:
-        return index
-    index = _FaultIndex(cluster.gaps, drives, {}, {}, [])
-    faults = open_faults(cluster) if drives else cluster.gaps.faults
-    for fault in faults:
-        if action not in CHECK_OF_KIND[fault.kind.finding_kind].endangers:
+@remembered
+def _endangering_faults(cluster: Cluster, action: RequestAction) -> _FaultIndex:
+    index = _FaultIndex(defaultdict(list), defaultdict(list), [])
+    for fault in cluster.gaps.faults:
+        if fault.kind not in RULE_OF_STATE or action not in CHECK_OF_KIND[fault.kind.finding_kind].endangers:
             continue
         if fault.vm is None:
             index.others.append(fault)
-        else:
-            index.by_vm.setdefault(fault.vm, []).append(fault)
-        if fault.kind is BadState.MAC_DUPLICATE:
-            index.by_mac_address.setdefault(fault.part, []).append(fault)
-    cluster.remembered[_fault_index, action] = index
+            continue
+        group = (fault.kind, fault.part) if RULE_OF_STATE[fault.kind].is_between_vms else fault
+        index.groups_of_vm[fault.vm].append(group)
+        index.faults_of_group[group].append(fault)
     return index
 
 
-def _vm_faults(cluster: Cluster, index: _FaultIndex, effect: Effect) -> list[ReportedFault]:
-    """Return the faults of an effect's VMs, and those of the VMs with which they share a MAC address."""
-    faults = []
-    for vm in effect.vms:
-        for fault in index.by_vm.get(vm.id, ()):
-            if fault.kind is BadState.MAC_DUPLICATE:
-                faults += index.by_mac_address[fault.part]
-            else:
-                faults.append(fault)
-    return [fault for fault in dict.fromkeys(faults) if fault.vm in cluster.vms]
-
-
-def _affects(cluster: Cluster, index: _FaultIndex, fault: ReportedFault, effect: Effect) -> bool:
-    """Return whether an effect involves the node of a fault, and uses the faulty part."""
-    if fault.kind is BadState.REPLICA_BROKER:
-        return any(vm.protection.replication is not None for vm in effect.vms)
-    if not fault.name or fault.kind.is_of_pool:
-        return True
-    names = {cluster.nodes[node].name for node in effect.nodes}
-    if fault.name not in names:
+def _concerns(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
+    rule = RULE_OF_STATE[fault.kind]
+    if rule.is_harmless(fault) or not rule.concerns(cluster, fault, effect):
         return False
-    if fault.kind is BadState.FIRMWARE:
-        # Only the nodes with an unusual version have a fault, and those with the same one get along.
-        alike = {other.name for other in index.others if other.kind is fault.kind and other.state == fault.state}
-        return not fault.state or not names <= alike
-    return _uses_part(cluster, fault, effect)
-
-
-def _uses_part(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
-    """Return whether an effect uses the switch or the volume of a fault. Other faults concern the whole node."""
-    if fault.kind is BadState.SWITCH_NOT_EXTERNAL:
-        return any(switch_name(cluster, adapter) == fault.part for vm in effect.vms for adapter in vm.adapters)
-    if fault.kind in OF_VOLUMES:
-        return any(volume.name == fault.part and effect.uses_volume(volume.id) for volume in cluster.volumes.values())
+    if rule.is_of_volume:
+        volume = volume_of(cluster, fault)
+        return volume is not None and effect.uses_volume(volume.id)
     return True

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.earlier_records import PARTS_OF_NODE_CONDITION
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
@@ -24,7 +25,7 @@ from hvgui.requests.findings.parts import (
     of_vms,
     of_volume,
 )
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _KEYS = {
     Topic.NODE: "nodes",

@@ -13,8 +13,9 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, kind_in_table
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, kind_in_table
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
@@ -32,7 +33,7 @@ from hvgui.requests.findings.unknowns import JoinedUnknown, unknown_warnings
 from hvgui.requests.findings.vm_files import file_findings
 from hvgui.requests.findings.volumes import volume_findings
 from hvgui.requests.findings.witness import failed_witness_findings, inner_witness_findings
-from hvgui.requests.health.report import HealthFinding, HealthSeverity
+from hvgui.requests.health.report import HealthFinding
 
 Finder = Callable[[Cluster, Effect], Iterator[HealthFinding]]
 """Yields the findings on the objects of an effect. Health gets them from the same code, for the whole cluster."""

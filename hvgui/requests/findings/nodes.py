@@ -11,8 +11,8 @@ from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.fault_doubts import with_other_system_drive
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
+from hvgui.requests.findings.faults import findings_on
 from hvgui.requests.findings.parts import WARNING, key_of, of_node
-from hvgui.requests.findings.reported import reported_findings
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
@@ -20,7 +20,7 @@ def system_drive_findings(cluster: Cluster, nodes: Collection[NodeId]) -> Iterat
     """Yield the finding on different drive letters, if one of these nodes of a real cluster has an unusual one."""
     if not cluster.gaps.is_recorded:
         return
-    unusual = _with_unusual_drive(cluster)
+    unusual = with_other_system_drive(cluster)
     if unusual.isdisjoint(nodes):
         return
     objects = tuple(of_node(cluster.nodes[node]) for node in sorted(unusual))
@@ -37,16 +37,6 @@ def system_drive_findings(cluster: Cluster, nodes: Collection[NodeId]) -> Iterat
     )
 
 
-def _with_unusual_drive(cluster: Cluster) -> set[NodeId]:
-    """Return the nodes with an unusual system drive. It's cached, because plans check thousands of migrations."""
-    nodes: set[NodeId]
-    gaps, nodes = cluster.remembered.get(_with_unusual_drive, (None, None))
-    if gaps is not cluster.gaps:
-        nodes = with_other_system_drive(cluster)
-        cluster.remembered[_with_unusual_drive] = (cluster.gaps, nodes)
-    return nodes
-
-
 def other_drive_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the finding on different drive letters, if an effect's nodes have an unusual one."""
     return system_drive_findings(cluster, effect.nodes)
@@ -56,4 +46,4 @@ def failed_drain_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFi
     """Yield the findings on nodes that are still paused after a failed drain. That's a state, and no reported fault."""
     nodes = (cluster.nodes[node] for node in effect.nodes)
     faults = [ReportedFault(BadState.NODE_DRAIN, node.name) for node in nodes if node.drain is DrainState.FAILED]
-    return reported_findings(cluster, faults)
+    return findings_on(cluster, faults)

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.fault_doubts import SHARE_INSIDE, files_on_inner_shares
 from hvgui.cluster.rules.own_shares import node_with_share, server_of, shares_on
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vms, some_vms
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _MAX_DETAILS = 20
 

@@ -12,11 +12,12 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 
 CRITICAL = HealthSeverity.CRITICAL
 WARNING = HealthSeverity.WARNING

@@ -7,11 +7,12 @@ from collections.abc import Iterable, Iterator, Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.protection import Replication, ReplicationRole
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.protection import DAY_SECONDS, age_text
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.findings.parts import WARNING, key_of, of_vm, some_vms
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _EXPIRES_SOON_SECONDS = 30 * DAY_SECONDS
 """Our own limit."""

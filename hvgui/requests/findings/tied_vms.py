@@ -14,12 +14,13 @@ from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vm_settings import HostDevice
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, some_vms
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
 def local_iso(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:

@@ -12,6 +12,7 @@ from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.protection import (
@@ -35,7 +36,7 @@ from hvgui.requests.findings.parts import (
     of_vms,
     some_vms,
 )
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _MERGE_BY_HAND = "Back it up, shut it down, and merge each file into its parent with Merge-VHD, the newest first."
 

@@ -9,6 +9,7 @@ from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input
 from hvgui.cluster.records.storage import DiskKind, NodeDrive, Volume
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.use_trend import UseRise, UseTrend
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.facts import explained_source
@@ -22,7 +23,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.memory_files import first_without_room
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES
 from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, of_node, of_volume, some_vms
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
 def volume_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:

@@ -8,10 +8,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Lun
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.quorum import has_lost_witness, model_of, witness_host, witness_lun, witness_vm
 from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, of_cluster, of_node, of_vm
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 MOVE_WITNESS = HealthFix("Move the witness to a server outside the cluster.")
 

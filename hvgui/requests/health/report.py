@@ -5,7 +5,6 @@ The Health tab, `hvgui health`, its report and `Lab.health` show these records, 
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Sequence
 from typing import Literal
 
@@ -13,49 +12,16 @@ import msgspec
 
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.rules.effects import RequestAction
-from hvgui.cluster.rules.health_checks import check_of
-from hvgui.cluster.values.ids import WordedState
+from hvgui.cluster.rules.health.catalogue import check_of
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.request import Request
-
-
-class HealthSeverity(WordedState):
-    """How serious a finding is."""
-
-    CRITICAL = "critical"
-    """VMs are down or about to stop, or one failure keeps clustered VMs offline."""
-    WARNING = "warning"
-    """A failure or a patch night has a price, or hvgui can't tell."""
-    INFO = "info"
-
-    @property
-    def rating(self) -> Rating:
-        """Return the rating whose color shows it."""
-        return {"critical": Rating.BAD, "warning": Rating.WARNING, "info": Rating.UNKNOWN}[self.value]
-
-    def is_worse_than(self, other: HealthSeverity) -> bool:
-        """Return whether it's more serious."""
-        worst_first = list(HealthSeverity)
-        return worst_first.index(self) < worst_first.index(other)
-
-
-class Urgency(enum.IntEnum):
-    """When the consequence of a finding comes. Among findings of one severity, the sooner ones come first."""
-
-    NOW = 0
-    """Something has failed already, even if it's only one of several paths."""
-    SOON = 1
-    """It comes by itself, as when a volume fills."""
-    ON_FAILURE = 2
-    IN_MAINTENANCE = 3
-    SOMEDAY = 4
-
 
 ObjectKind = Literal["cluster", "node", "vm", "checkpoint", "volume", "lun", "san", "pool", "drive", "network"]
 
@@ -111,7 +77,7 @@ class HealthFinding(msgspec.Struct, frozen=True):
     is_gap: bool = False
     """Whether it's about a fact that wasn't read."""
     questions: tuple[Question, ...] = ()
-    """Those whose answers it can change. They come from its row in `health_checks.py`."""
+    """Those whose answers it can change. They come from its entry in the catalogue."""
     endangers_instead: tuple[RequestAction, ...] | None = None
     """For a case that differs from the others of its row, such as a team that has a link left."""
 

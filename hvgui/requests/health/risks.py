@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.health.report import HealthFinding, HealthSeverity
+from hvgui.requests.health.report import HealthFinding
 
 LONGEST_NOTE = 2_000
 _LONGEST_KEY = 1_000

@@ -10,6 +10,7 @@ from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommended_model, survivable_losses
 from hvgui.cluster.records.sources import Source
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.rules.pool_health import PoolOutage, pool_quorum
@@ -21,7 +22,7 @@ from hvgui.cluster.rules.quorum import (
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.failover_rules.n_minus_1 import offline_then
 from hvgui.requests.findings.parts import CRITICAL, WARNING, count_of, of_cluster
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _UNREAD_QUORUM = FactGap(Topic.QUORUM, GapCause.MISSING)
 

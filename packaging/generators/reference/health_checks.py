@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.rules.effects import RequestAction
-from hvgui.cluster.rules.health_checks import CHECKS_BY_SUBJECT
+from hvgui.cluster.rules.health.catalogue import CHECKS_BY_SUBJECT
 from reference.table import markdown_table
 
 _ACTION_WORDS = {

@@ -14,14 +14,15 @@ from collected_inventories import without_a_row
 from collector_runs import COLLECTOR, STAND_INS, module, needs_powershell, run
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.nodes import InstallationOption, NumaNode
 from hvgui.cluster.records.protection import ReplicationState
 from hvgui.cluster.records.snapshots import CheckpointPurpose
 from hvgui.cluster.records.storage import Controller, FileSystem
 from hvgui.cluster.records.storage_pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, IntegrationService
-from hvgui.cluster.rules.knowledge.fault_doubts import locked_vms
 from hvgui.cluster.rules.node_drives import system_drive_faults
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
@@ -403,7 +404,7 @@ def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
     assert record.volumes[0].file_system is FileSystem.REFS
     assert record.nodes[0].migration_networks == (0,)
     assert [rule.is_soft for rule in record.affinity.rules] == [False, True]
-    assert locked_vms(Cluster(record)) == {web.id}
+    assert vms_with(Cluster(record), BadState.ROLE_LOCKED) == {web.id}
     assert web.reported.silent_services == (IntegrationService.BACKUP,)
 
 

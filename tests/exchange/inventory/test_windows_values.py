@@ -10,10 +10,10 @@ import pytest
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind
-from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.gaps import BadState, Question
 from hvgui.cluster.records.storage import FileSystem
-from hvgui.cluster.rules.knowledge.fault_doubts import locked_vms
 from hvgui.cluster.rules.knowledge.gaps import doubts
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.merging.merge import merged_inventory
@@ -174,7 +174,7 @@ def assert_all_shapes(cluster: Cluster) -> None:
     assert cluster.nodes[PINE].migration_networks == (1,)
     assert next(iter(cluster.volumes.values())).file_system is FileSystem.REFS
     assert [rule.is_soft for rule in cluster.affinity.rules] == [True]
-    assert locked_vms(cluster) == {SHOP}
+    assert vms_with(cluster, BadState.ROLE_LOCKED) == {SHOP}
 
 
 def test_written_inventory_has_the_shapes_of_windows() -> None:

@@ -12,6 +12,7 @@ from html_page import HtmlPage
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.exchange.reports.health_report import health_html
 from hvgui.lab.health.check import first_look
 from hvgui.requests.health.report import (
@@ -19,7 +20,6 @@ from hvgui.requests.health.report import (
     HealthFinding,
     HealthFix,
     HealthReport,
-    HealthSeverity,
     HealthSince,
     RealFinding,
     SinceLine,

@@ -9,9 +9,10 @@ from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.health import Depth, HealthMonitor, renewed
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport
 
 
 def _report(**consequences: str) -> HealthReport:

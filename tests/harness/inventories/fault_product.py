@@ -14,6 +14,7 @@ from contradictions import DOUBTS, complete
 from dormant_conditions import CRITICAL, KESSEL, NO_ADAPTER, VMMS_STOPPED, WARNINGS, Change, both, setting
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.effects import RequestAction, maintaining
 from hvgui.cluster.rules.knowledge.gaps import doubts
@@ -25,7 +26,6 @@ from hvgui.lab.incidents.imported_logs import with_logged_faults
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.move_warnings import workgroup_problems
 from hvgui.requests.findings.join import endangering
-from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from less_knowledge import FAILURES
 

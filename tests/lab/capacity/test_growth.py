@@ -16,6 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, CapacityResource, SpareFor
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.trend import trend_of
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
@@ -25,7 +26,6 @@ from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.check import first_look
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
-from hvgui.requests.health.report import HealthSeverity
 from measured_inventories import READ_AT, imported, inventory, vm
 
 _SIZE_GIB = 10_000

@@ -11,6 +11,7 @@ from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.storage_access import storage_networks
 from hvgui.cluster.rules.versions import releases_title
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
@@ -23,7 +24,7 @@ from hvgui.requests.checks.migration_networks import migration_network
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.findings.parts import some_vms
-from hvgui.requests.health.report import HealthFinding, HealthSeverity
+from hvgui.requests.health.report import HealthFinding
 from made_up_night import made_up_night
 from pool_labs import pool_record
 from small_cluster import small_record, small_vm

@@ -12,6 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -21,7 +22,7 @@ from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.health.trial import carry_out, try_fix
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.read_again import with_lab_settings
-from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import AcceptRisk, accept, reopen
 from imperfect_inventories import write_readings
 

@@ -19,6 +19,7 @@ from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.storage import StoragePath, VolumeState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidationFinding, ValidationResult, Verdict
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
@@ -26,7 +27,6 @@ from hvgui.lab.health.check import first_look
 from hvgui.lab.validation.causes import KEYS_OF_CAUSES
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
 from hvgui.requests.findings.parts import severity_of
-from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.verdicts.assessment import assess

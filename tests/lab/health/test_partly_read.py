@@ -12,10 +12,11 @@ from changed_clusters import NODE2, change_nodes
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.past_readings import Readings
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.only_in_lab import only_in_lab
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
 def _sentences(cluster: Cluster) -> str:

@@ -11,8 +11,9 @@ from dormant_conditions import OF_POOL, setting
 from fault_product import BAD_VALUES, OBSTACLES, Case, imported, spoiled
 from hvgui import Lab
 from hvgui.cluster.records.gaps import BadState, Question
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, HEALTH_CHECKS, check_of
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS, check_of
 from hvgui.cluster.rules.quorum import witness_host
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world
@@ -23,7 +24,7 @@ from hvgui.lab.health.questions import with_questions
 from hvgui.lab.maintenance.real_night import real_night_findings
 from hvgui.lab.validation.causes import KEYS_OF_CAUSES
 from hvgui.lab.what_if.trial import run_trial
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
 def lab_of(inventory: Json, folder: Path) -> Lab:

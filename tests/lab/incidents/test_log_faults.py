@@ -16,6 +16,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.past_migrations import PastMigration, PastMigrations
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.records.windows_events import LogExcerpt
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import read_inventory
@@ -25,7 +26,7 @@ from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.incidents.imported_logs import logged_account, with_logged_faults
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
-from hvgui.requests.health.report import HealthFinding, HealthSeverity
+from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import StartVm

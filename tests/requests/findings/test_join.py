@@ -16,7 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.effects import RequestAction
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, HEALTH_CHECKS, kind_in_table
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS, kind_in_table
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.forecasts.balancing import Wish, plan_balance_for_cluster
 from hvgui.lab.health.check import findings_of

@@ -19,6 +19,7 @@ from drawn_text import drawn_text, hints
 from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
@@ -43,7 +44,6 @@ from hvgui.real_cluster.powershell.connection_troubles import refusal_of
 from hvgui.real_cluster.practice.practice import practice_record
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import PracticeSender
-from hvgui.requests.health.report import HealthSeverity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from newcomer import Newcomer

@@ -11,12 +11,13 @@ from PySide6.QtWidgets import QApplication, QDialog, QLabel, QTabBar
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.health.tab import HealthBadge, badge_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
-from hvgui.requests.health.report import HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthReport
 from user_actions import (
     cluster_of,
     press,

@@ -1,19 +1,20 @@
 """Known faults that the simulation doesn't model, as gaps that make verdicts unknown.
 
-Which faults do that, and on which questions, is declared in `health_checks.py`.
+Which faults do that, and on which questions, is declared in Health's catalogue.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import BadState, FactGap, FactGaps, GapCause, ReportedFault, Topic
+from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.records.gaps import BadState, FactGap, GapCause, ReportedFault, Topic
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, is_harmless
 from hvgui.cluster.rules.own_shares import is_share_inside, node_with_share
 from hvgui.cluster.rules.protection import MAX_CHAIN_LINKS, chain_links
+from hvgui.cluster.rules.reported_faults import faults_of
 from hvgui.cluster.values.ids import NodeId, VmId
 
 SHARE_INSIDE = BadState.SHARE_INSIDE.finding_kind
@@ -63,8 +64,8 @@ def files_on_inner_shares(cluster: Cluster) -> dict[VmId, str]:
     Disks on the share of one particular node are left out, because their loss is simulated.
     """
     paths: dict[VmId, str] = {}
-    for fault in cluster.gaps.faults:
-        if fault.kind is BadState.SHARE_INSIDE and fault.vm is not None and fault.vm in cluster.vms:
+    for fault in faults_of(cluster, BadState.SHARE_INSIDE):
+        if fault.vm is not None and fault.vm in cluster.vms:
             paths[fault.vm] = fault.part
     for volume in cluster.volumes.values():
         if volume.share and is_share_inside(cluster, volume.share) and node_with_share(cluster, volume.share) is None:
@@ -76,20 +77,10 @@ def files_on_inner_shares(cluster: Cluster) -> dict[VmId, str]:
     return paths
 
 
-def locked_vms(cluster: Cluster) -> frozenset[VmId]:
-    """Return the VMs whose roles were locked from moving. The result is cached, because plans ask for every VM."""
-    known: tuple[FactGaps, frozenset[VmId]] | None = cluster.remembered.get(locked_vms)
-    if known is None or known[0] is not cluster.gaps:
-        locks = (fault for fault in cluster.gaps.faults if fault.kind is BadState.ROLE_LOCKED)
-        known = cluster.gaps, frozenset(fault.vm for fault in locks if fault.vm is not None)
-        cluster.remembered[locked_vms] = known
-    return known[1]
-
-
 def _doubtful_faults(cluster: Cluster) -> Sequence[ReportedFault]:
     """Return the reported faults that make a verdict unknown. A team that still has a link doesn't."""
     doubtful = (fault for fault in cluster.gaps.faults if CHECK_OF_KIND[fault.kind.finding_kind].doubt)
-    return [fault for fault in doubtful if not fault.has_link_left]
+    return [fault for fault in doubtful if not is_harmless(fault)]
 
 
 def _faults_of_files(vm: VirtualMachine) -> Iterator[str]:
@@ -101,6 +92,7 @@ def _faults_of_files(vm: VirtualMachine) -> Iterator[str]:
         yield "leftover-files"
 
 
+@remembered
 def with_other_system_drive(cluster: Cluster) -> set[NodeId]:
     """Return the nodes whose system drive is known to have another letter than that of most nodes."""
     letters = {node.id: node.system_drive.upper() for node in cluster.nodes.values() if node.is_member}

@@ -16,7 +16,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import (
-    BadState,
     FactGap,
     FactGaps,
     GapCause,
@@ -29,13 +28,13 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Volume
 from hvgui.cluster.records.vms import ReadFault, UnreadMemory, VirtualMachine, VmState
-from hvgui.cluster.rules.health_checks import CHECK_OF_KIND, HEALTH_CHECKS
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS
 from hvgui.cluster.rules.knowledge.barriers import CURES
 from hvgui.cluster.rules.knowledge.earlier_gaps import earlier_gaps, has_noted_question, with_coded_doubt
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS, SHARE_INSIDE, node_fault_doubts, vm_fault_doubts
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, About
 from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, has_input, is_tried, origin_of
-from hvgui.cluster.rules.node_drives import system_drive_faults, system_drive_of
+from hvgui.cluster.rules.node_drives import with_present_drives
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -167,14 +166,7 @@ def _vms_of(cluster: Cluster, gap: FactGap) -> frozenset[VmId]:
 def open_faults(cluster: Cluster) -> tuple[ReportedFault, ...]:
     """Return the bad states that were read but aren't simulated, without those of VMs that are gone."""
     recorded = (fault for fault in recorded_gaps(cluster).faults if fault.vm is None or fault.vm in cluster.vms)
-    if not cluster.node_drives:
-        return tuple(recorded)
-    # A stored lab has a full system drive as a recorded fault, which counts until the drive has a record.
-    with_record = {node.name for node in cluster.nodes.values() if system_drive_of(cluster, node.id)}
-    kept = (
-        fault for fault in recorded if fault.kind is not BadState.SYSTEM_DRIVE_FULL or fault.name not in with_record
-    )
-    return (*kept, *system_drive_faults(cluster))
+    return tuple(with_present_drives(cluster, recorded))
 
 
 def mark_entered(cluster: Cluster, topic: Topic, subject: int | None = None) -> None:
@@ -228,10 +220,10 @@ def derived_gaps(cluster: Cluster, topic: Topic) -> Iterator[FactGap]:
 def _fault_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     """Return the gaps that known faults cause. They are cached until a change may affect them."""
     gaps: tuple[FactGap, ...]
-    recorded, revision, gaps = cluster.remembered.get(_fault_gaps, (None, None, ()))
-    if recorded is not cluster.gaps or revision != cluster.doubt_changes:
+    revision, gaps = cluster.remembered.get(_fault_gaps, (None, ()))
+    if revision != cluster.doubt_changes:
         gaps = (*node_fault_doubts(cluster), *vm_fault_doubts(cluster))
-        cluster.remembered[_fault_gaps] = (cluster.gaps, cluster.doubt_changes, gaps)
+        cluster.remembered[_fault_gaps] = (cluster.doubt_changes, gaps)
     return gaps
 
 

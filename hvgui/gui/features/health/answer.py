@@ -6,8 +6,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.health.report import PATCH_NIGHT, HealthReport, HealthSeverity
+from hvgui.requests.health.report import PATCH_NIGHT, HealthReport
 
 _LABELS = {
     HealthSeverity.CRITICAL: ("critical", "critical"),

@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.panels import Panel, PanelRow, ShareBar
 from hvgui.gui.features.health.answer import health_brief
@@ -39,7 +40,7 @@ from hvgui.gui.widgets.controls import (
 )
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthReport
 
 _ROWS_AT_ONCE = 12
 """How many rows of a group are added at a time, because a large cluster can have hundreds of findings."""

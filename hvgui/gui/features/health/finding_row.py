@@ -10,6 +10,7 @@ from PySide6.QtGui import QAccessible, QFocusEvent, QKeyEvent, QMouseEvent, QPai
 from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.panels import TOP, ShareBar
 from hvgui.gui.model.terms import is_simulated
@@ -20,7 +21,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, enable_unless, hbox, link_button, push_button, spring, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.findings.parts import about
-from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthSeverity
+from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding
 
 _BUTTON_LETTERS = 14
 _BAR_WIDTH = 220

@@ -5,6 +5,7 @@ from __future__ import annotations
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.panels import ICON_PIXELS, TOP, PanelRow
 from hvgui.gui.style.accessibility import keep_space
@@ -12,7 +13,7 @@ from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, replace_widget, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
-from hvgui.requests.health.report import HealthReport, HealthSeverity, RealFinding
+from hvgui.requests.health.report import HealthReport, RealFinding
 
 _MAX_LISTED = 30
 _GAP = 8

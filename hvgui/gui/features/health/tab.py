@@ -9,6 +9,7 @@ from PySide6.QtGui import QFocusEvent, QPaintEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.cards.card_style import CENTER, box
 from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.model.objects import Kind, Ref
@@ -16,7 +17,7 @@ from hvgui.gui.style.painting import semibold, smooth_painter
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import FontSizedWidget, vbox
-from hvgui.requests.health.report import HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthReport
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

@@ -17,12 +17,13 @@ from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.verdict import OF_RULE_ALONE, Failure, ReasonCode
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.question_thread import GiveWay
 from hvgui.gui.style.translate import counted, tr
-from hvgui.requests.health.report import HealthFinding, HealthReport, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.verdicts import assessment
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.node_statements import cpu_shares_of

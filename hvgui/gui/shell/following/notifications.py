@@ -11,12 +11,13 @@ from PySide6.QtWidgets import QApplication, QSystemTrayIcon
 from hvgui.cluster.results.incident import IncidentAccount, IncidentPart
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.gui.model.labels.following import kind_text
 from hvgui.gui.model.terms import clock_seconds, time_of_day
 from hvgui.gui.style.icons import program_icon
 from hvgui.gui.style.translate import tr
-from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthReport
 
 if TYPE_CHECKING:
     from hvgui.cluster.values.ids import NodeId

@@ -8,6 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.domain_controllers import may_be_controller, name_stem
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.host_rules import affinity_conflict
@@ -16,7 +17,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.findings.join import findings_against_targets
 from hvgui.requests.findings.parts import INFO, WARNING, about, key_of, of_node, of_vms, offered, some_vms
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 _CONTROLLERS_GROUP = "domain controllers"

@@ -9,6 +9,7 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.rules.protection import (
     RECENT_BACKUP_SECONDS,
@@ -19,7 +20,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.disk_plan import extension
 from hvgui.requests.findings.parts import INFO, WARNING, of_vm, one_if_many
 from hvgui.requests.findings.vm_files import damaged_chain, leftover_files, on_vm
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
 def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:

@@ -11,11 +11,14 @@ from functools import partial
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile, MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.switches import every_switch, lacking_switches, protected_inner_adapters, vms_on_switch
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
@@ -34,7 +37,6 @@ from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveTy
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.failover_rules.reasons import RefusalCode
-from hvgui.requests.findings.conditions import vms_without_switch
 from hvgui.requests.findings.parts import (
     CRITICAL,
     INFO,
@@ -56,7 +58,7 @@ from hvgui.requests.findings.tied_vms import (
     missing_switch,
     one_owner,
 )
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.network.adapters import SetAdapter
@@ -86,7 +88,7 @@ def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     explained = {thing.id for finding in findings for thing in finding.objects if thing.kind == "vm"}
     if cluster.migration.excludes_all_networks:  # That has a finding of its own.
         explained |= {vm for vm, stay in evidence.bound.items() if "networks-excluded" in dict(stay.obstacles)}
-    explained |= vms_without_switch(cluster)
+    explained |= vms_with(cluster, BadState.SWITCH_UNKNOWN)
     findings += _other_obstacle_findings(evidence, [vm for vm in evidence.bound if vm not in explained], nodes)
     findings += _saved_by_drains_findings(evidence)
     findings += _stopped_by_drains_findings(evidence)

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
     OF_MEMORY_LOAD,
@@ -29,7 +30,7 @@ from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, o
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
 from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthSeverity, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.verdicts.failures import MAX_PLACED_FOR_PRICE
 

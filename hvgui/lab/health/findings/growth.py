@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.capacity import SOON_DAYS, TRUSTED_DAYS, CapacityReport, CapacityResource
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
 from hvgui.cluster.rules.volume_space import CRITICAL_DAYS
@@ -17,7 +18,7 @@ from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.space import RISE_WARNING_DAYS
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.parts import WARNING, of_cluster
-from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix
 
 _QUESTION = "If it keeps growing"
 

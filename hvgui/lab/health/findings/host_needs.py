@@ -11,6 +11,7 @@ from hvgui.cluster.records.vms import (
     discs_to_eject,
     reserves_memory_file,
 )
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place, room_limit
 from hvgui.cluster.values.ids import VmId
@@ -33,7 +34,7 @@ from hvgui.requests.findings.parts import (
     with_button,
 )
 from hvgui.requests.findings.vm_files import local_folders, missing_isos
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.settings import SetDvdDrive
 

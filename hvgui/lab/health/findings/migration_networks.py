@@ -6,12 +6,13 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.requests.checks.migration_networks import faster_network, migration_network, speed_between
 from hvgui.requests.findings.parts import WARNING, of_cluster, offered
-from hvgui.requests.health.report import HealthFinding, Urgency
+from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.settings import SetMigrationSettings
 
 

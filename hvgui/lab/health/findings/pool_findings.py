@@ -11,6 +11,7 @@ from hvgui.cluster.records.accepted_risks import POOL_AT_RISK
 from hvgui.cluster.records.storage_pool import Drive, Resiliency
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.rules.thin_volumes import is_above_alert
@@ -27,7 +28,7 @@ from hvgui.requests.findings.parts import (
     of_volume,
     with_button,
 )
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.storage.pool import AddDrives, ReplaceDrive
 
 _MAX_NEW_DRIVES = 12

@@ -9,16 +9,21 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import NODE_NEEDED
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState
 from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.verdict import Failure
-from hvgui.cluster.rules.knowledge.gaps import open_faults
+from hvgui.cluster.rules.health.check import volume_of
+from hvgui.cluster.rules.health.volumes import leaves_one_connection
 from hvgui.cluster.rules.quorum import shown_quorum_status
-from hvgui.cluster.rules.storage_access import is_working, reaches_lun
+from hvgui.cluster.rules.reported_faults import faults_of
+from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_state
+from hvgui.cluster.rules.switches import unbound_switches
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.rules.volume_space import places_of
 from hvgui.cluster.values.ids import VmId
@@ -28,6 +33,7 @@ from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.capacity import without_explained_vms
 from hvgui.requests.checks.read_faults import unknown_cause
 from hvgui.requests.failover.quorum import RestoreWitnessShare
+from hvgui.requests.findings.faults import open_fault_findings
 from hvgui.requests.findings.parts import (
     CRITICAL,
     WARNING,
@@ -42,9 +48,8 @@ from hvgui.requests.findings.parts import (
     some_vms,
     with_button,
 )
-from hvgui.requests.findings.reported import reported_findings
 from hvgui.requests.findings.witness import failed_witness, witness_disk
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 from hvgui.requests.nodes.failures import PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.servicing import InstallUpdates
@@ -71,7 +76,7 @@ def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> I
         if node in evidence.absent or statement.rating is Rating.BAD:
             yield from _absent_node_findings(evidence, node, statement, explained)
     yield from _unavailable_vm_findings(evidence)
-    yield from reported_findings(cluster, open_faults(cluster))
+    yield from open_fault_findings(cluster, are_grouped=False)
     yield from _failed_witness_findings(cluster)
     yield from _network_storage_and_site_findings(evidence)
     yield from _overload_findings(evidence, Aspect.MEMORY, "low on memory", "memory")
@@ -101,6 +106,32 @@ def vms_without_volume(cluster: Cluster) -> set[VmId]:
     usable = (VolumeState.DIRECT, VolumeState.REDIRECTED)
     volumes = (volume for volume in cluster.volumes.values() if volume.state not in usable)
     return {vm for volume in volumes for vm in cluster.vms_on_volume(volume.id)}
+
+
+def vms_on_one_connection(cluster: Cluster) -> set[VmId]:
+    """Return the VMs on volumes that only one node is connected to. That explains why they don't fail over."""
+    lost = faults_of(cluster, BadState.VOLUME_NOT_CONNECTED)
+    volumes = (volume_of(cluster, fault) for fault in lost if leaves_one_connection(cluster, fault))
+    return {vm for volume in volumes if volume is not None for vm in cluster.vms_on_volume(volume.id)}
+
+
+def symptom_keys(cluster: Cluster) -> set[str]:
+    """Return the keys of the findings that only show what a condition does."""
+    nodes = (cluster.nodes[node] for node, _ in unbound_switches(cluster))
+    return {key_of("network", f"VMs on {node.name}") for node in nodes} | _keys_of_redirection(cluster)
+
+
+def _keys_of_redirection(cluster: Cluster) -> set[str]:
+    """Return the keys of the findings on volumes that are only redirected because a node isn't connected to them."""
+    names = {fault.part for fault in faults_of(cluster, BadState.VOLUME_NOT_CONNECTED)}
+    return {
+        key_of("storage", volume.name)
+        for volume in cluster.volumes.values()
+        if volume.name in names
+        and volume.state is VolumeState.DIRECT
+        and cluster.luns[volume.lun].paths is not None
+        and volume_state(cluster, volume) is VolumeState.REDIRECTED
+    }
 
 
 def _failed_witness_findings(cluster: Cluster) -> Iterator[HealthFinding]:

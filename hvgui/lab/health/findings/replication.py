@@ -8,13 +8,14 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.protection import Replication, ReplicationHealth, ReplicationRole, ReplicationState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.gaps import doubts
 from hvgui.cluster.rules.protection import DAY_SECONDS, STATE_CLAUSES, age_text, is_lagging, unreplicated_disks
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.capacity.waiting_replicas import waiting_replicas
 from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_vm, one_if_many
 from hvgui.requests.findings.replica_certificates import certificate_findings, host_names
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _FIND_THE_CAUSE = "Find the cause under Replication > View Replication Health"
 _ADVICE_IF_STOPPED = {

@@ -8,11 +8,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.quorum import usual_heartbeat
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.quorum import is_witness_in_dfs
 from hvgui.requests.failover.quorum import SetHeartbeat
 from hvgui.requests.findings.parts import WARNING, of_cluster, offered
 from hvgui.requests.findings.witness import witness_in_dfs
-from hvgui.requests.health.report import HealthFinding, Urgency
+from hvgui.requests.health.report import HealthFinding
 
 
 def setting_findings(cluster: Cluster) -> Iterator[HealthFinding]:

@@ -20,6 +20,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.use_trend import UseRise
 from hvgui.cluster.rules.checkpoint_age import checkpoint_age
 from hvgui.cluster.rules.past_use import past_use_of, volume_trend
@@ -50,7 +51,7 @@ from hvgui.requests.findings.parts import (
     some_vms,
 )
 from hvgui.requests.findings.volumes import full_drive, full_volume, gain_text, more_space_fix
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 from hvgui.requests.migration.moving_off import ROOMY, propose_moves, spare_bytes_by_volume, stored_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.extend_volume import ExtendVolume

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.results.validation import ValidationFinding, Verdict
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.slow_links import with_cost_of_slow_link
 from hvgui.lab.validation.causes import KEYS_OF_CAUSES, SLOW_LINK_CODES, URGENT_CAUSES
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, ValidationProgress, validate
 from hvgui.requests.findings.parts import key_of, of_cluster
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 
 _MAX_DETAILS = 20
 

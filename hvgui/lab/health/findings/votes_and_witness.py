@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.quorum import (
     is_witness_on_any_node,
@@ -22,7 +23,7 @@ from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.findings.parts import CRITICAL, of_cluster, offered
 from hvgui.requests.findings.witness import witness_inside, witness_on_any_node
-from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
+from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.verdicts.quorum_findings import cluster_stops_text, no_witness, single_node
 
 _OWN_WITNESS_HINT = "or choose your own under Configure Cluster Quorum Settings"

@@ -11,9 +11,10 @@ from PySide6.QtWidgets import QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.features.health.finding_list import FixFirstPanel
 from hvgui.lab.health.check import first_look
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthReport
 from small_cluster import small_record
 
 

@@ -6,11 +6,12 @@ import pytest
 
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.features.health.tab import badge_of
 from hvgui.gui.features.overview.verdicts import ClusterVerdict, assess, more_text, not_shown, with_findings
 from hvgui.gui.model.labels.states import part_of
 from hvgui.lab.health.check import first_look
-from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport
 from hvgui.simulation import Lab
 
 _GB = 2**30

@@ -8,6 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, Volume
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.past_use import past_use_of
 from hvgui.cluster.rules.volume_space import PlaceSize, rating_of_share
@@ -16,7 +17,7 @@ from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.space.reach import StorageReach
 from hvgui.gui.space.space_parts import SpacePicture
 from hvgui.gui.style.translate import tr
-from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
+from hvgui.requests.health.report import HealthFinding, HealthReport
 
 _FORESEEABLE_DAYS = 3 * 365
 _LUN_SENTENCES = {

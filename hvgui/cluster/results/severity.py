@@ -1,0 +1,45 @@
+"""How serious and how urgent a finding of Health is."""
+
+from __future__ import annotations
+
+import enum
+
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.ids import WordedState
+
+
+class HealthSeverity(WordedState):
+    """How serious a finding is."""
+
+    CRITICAL = "critical"
+    """VMs are down or about to stop, or one failure keeps clustered VMs offline."""
+    WARNING = "warning"
+    """A failure or a patch night has a price, or hvgui can't tell."""
+    INFO = "info"
+
+    @property
+    def rating(self) -> Rating:
+        """Return the rating whose color shows it."""
+        return {"critical": Rating.BAD, "warning": Rating.WARNING, "info": Rating.UNKNOWN}[self.value]
+
+    def is_worse_than(self, other: HealthSeverity) -> bool:
+        """Return whether it's more serious."""
+        worst_first = list(HealthSeverity)
+        return worst_first.index(self) < worst_first.index(other)
+
+
+class Urgency(enum.IntEnum):
+    """When the consequence of a finding comes. Among findings of one severity, the sooner ones come first."""
+
+    NOW = 0
+    """Something has failed already, even if it's only one of several paths."""
+    SOON = 1
+    """It comes by itself, as when a volume fills."""
+    ON_FAILURE = 2
+    IN_MAINTENANCE = 3
+    SOMEDAY = 4
+
+
+def critical_if(is_critical: bool) -> HealthSeverity:
+    """Return the severity of a finding that is at least a warning."""
+    return HealthSeverity.CRITICAL if is_critical else HealthSeverity.WARNING

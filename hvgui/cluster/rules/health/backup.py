@@ -1,0 +1,56 @@
+"""Health's checks of checkpoints, disk chains and backups."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.rules.health.check import (
+    MOVES,
+    USE_OF_FILES,
+    HealthCheck,
+)
+
+CHECKS = (
+    HealthCheck(
+        "Checkpoint failed halfway",
+        ("checkpoint-failed",),
+        (Topic.CHECKPOINT_EVENTS,),
+        changes=MOVES,
+        endangers=USE_OF_FILES,
+        code="damaged-chain",
+        doubt="a checkpoint of {names} failed halfway",
+        remark="In the last 30 days. Health then doesn't offer to merge the files, and balancing doesn't move the VM.",
+    ),
+    HealthCheck(
+        "Broken disk chain",
+        ("chain-broken",),
+        (Topic.DISK_CHAINS,),
+        changes=MOVES,
+        endangers=USE_OF_FILES,
+        code="damaged-chain",
+    ),
+    HealthCheck(
+        "Very long chain, or checkpoint files without a checkpoint",
+        ("leftover-files",),
+        (Topic.DISK_CHAINS,),
+        changes=MOVES,
+        endangers=USE_OF_FILES,
+        doubt="the disk chain of {names} may be too long to start",
+        remark="Answers change above 50 files",
+    ),
+    HealthCheck(
+        "No recent backup",
+        ("no-recent-backup", "old-backup"),
+        (Topic.BACKUPS,),
+        remark="After a week, if your backup program has ever reported one to Hyper-V",
+    ),
+    HealthCheck(
+        "Old checkpoints, or no room to merge",
+        ("old-checkpoint",),
+        (Topic.VMS, Topic.CHECKPOINTS),
+        changes=(Question.SPACE,),
+        listed_as="checkpoints",
+        remark="After 7 days, or one day if a backup has left it. A warning from 100 GB on, or without room to merge.",
+    ),
+    HealthCheck("No consistent backup from the host", ("backup-inconsistent",), (Topic.INTEGRATION_SERVICES,)),
+    HealthCheck("Differencing disk in VHD format", ("differencing-vhd",), (Topic.VM_DISKS,)),
+)

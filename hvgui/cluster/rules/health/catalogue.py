@@ -1,0 +1,45 @@
+"""All checks of Health, by subject and by the kind of their findings.
+
+From them follow the doubt on a verdict (`gaps.py`, `fault_doubts.py`), the questions that a finding names, the
+warnings of requests (`requests/findings/join.py`), the lists Checked and Not checked, and the list in the guide.
+"""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.gaps import ReportedFault
+from hvgui.cluster.rules.health import backup, migration, nodes, pool, quorum, replica, setup, vms, volumes
+from hvgui.cluster.rules.health.check import FaultRule, HealthCheck
+
+CHECKS_BY_SUBJECT = {
+    "Quorum": quorum.CHECKS,
+    "Nodes and the cluster": nodes.CHECKS,
+    "VMs that can't start elsewhere": vms.CHECKS,
+    "Live migration, drains and networks": migration.CHECKS,
+    "Shared volumes and SAN": volumes.CHECKS,
+    "Storage Spaces Direct": pool.CHECKS,
+    "Checkpoints and backup": backup.CHECKS,
+    "Hyper-V Replica": replica.CHECKS,
+    "What Validate finds": setup.CHECKS,
+}
+HEALTH_CHECKS = tuple(check for checks in CHECKS_BY_SUBJECT.values() for check in checks)
+CHECK_OF_KIND = {kind: check for check in HEALTH_CHECKS for kind in check.kinds}
+RULE_OF_STATE = {rule.state: rule for check in HEALTH_CHECKS for rule in check.finds if isinstance(rule, FaultRule)}
+
+
+def is_harmless(fault: ReportedFault) -> bool:
+    """Return whether a fault is too slight to endanger anything yet."""
+    return fault.kind in RULE_OF_STATE and RULE_OF_STATE[fault.kind].is_harmless(fault)
+
+
+def kind_in_table(finding_key: str) -> str:
+    """Return the kind under which a finding is listed. Those of Validate are told apart by the test in their key."""
+    with_test = finding_key.partition(" ")[0]
+    for kind in (finding_key, with_test):
+        if kind in CHECK_OF_KIND:
+            return kind
+    return with_test.partition(":")[0]
+
+
+def check_of(finding_key: str) -> HealthCheck | None:
+    """Return the check that gives a finding."""
+    return CHECK_OF_KIND.get(kind_in_table(finding_key))

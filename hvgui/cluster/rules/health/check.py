@@ -1,0 +1,140 @@
+"""What an entry of the catalogue consists of, and the rules that several kinds of fault share."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
+from hvgui.cluster.rules.effects import Effect, RequestAction
+
+MOVES = (Question.FAILOVER, Question.DRAIN)
+DRAINS = (Question.DRAIN,)
+START_OR_LEAVE = (RequestAction.START, RequestAction.MOVE_AWAY)
+START_OR_ARRIVE = (RequestAction.START, RequestAction.MOVE_TO)
+USE_OF_FILES = (*START_OR_LEAVE, RequestAction.CHECKPOINT, RequestAction.REWRITE, RequestAction.COPY)
+
+
+def node_of(cluster: Cluster, fault: ReportedFault) -> Node | None:
+    """Return the node that a fault names, while it's in the cluster."""
+    return next((node for node in cluster.nodes.values() if node.name == fault.name and node.is_member), None)
+
+
+def volume_of(cluster: Cluster, fault: ReportedFault) -> Volume | None:
+    """Return the volume that is a fault's part, while it's in the cluster."""
+    return next((volume for volume in cluster.volumes.values() if volume.name == fault.part), None)
+
+
+def has_its_node(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether the cluster still has the node of a fault, if that names one."""
+    return not fault.name or node_of(cluster, fault) is not None
+
+
+def always(*_: object) -> bool:
+    """Return True, for a fault whose name isn't that of a node."""
+    return True
+
+
+def is_vm_running(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether the VM of a fault still runs."""
+    return fault.vm is None or cluster.vms[fault.vm].is_running
+
+
+def is_on_its_node(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
+    """Return whether an effect involves the node of a fault. A fault of the whole cluster concerns every effect."""
+    return not fault.name or any(cluster.nodes[node].name == fault.name for node in effect.nodes)
+
+
+def logged_lines(_: Cluster, fault: ReportedFault) -> list[str]:
+    """Return what the logs have. It can quote Windows, so it's only for details: warnings reach problem reports."""
+    return fault.state.splitlines()
+
+
+class Each(enum.Enum):
+    """What gets a finding of its own: each fault, each node, each part such as a service, or the whole cluster."""
+
+    FAULT = enum.auto()
+    NODE = enum.auto()
+    PART = enum.auto()
+    CLUSTER = enum.auto()
+
+
+class FaultRule(NamedTuple):
+    """How faults of one kind, read from a real cluster and not simulated, become findings.
+
+    The three texts can have `{who}` (the nodes and VMs), `{is}` and `{has}` to agree with that, `{parts}`, `{value}`,
+    `{count}`, and the fields of the first fault, such as `{fault.state}`.
+    """
+
+    state: BadState
+    title: str
+    consequence: str
+    advice: str
+    urgency: Urgency = Urgency.NOW
+    each: Each = Each.CLUSTER
+    severity: HealthSeverity | Callable[[Cluster, ReportedFault], HealthSeverity] = HealthSeverity.WARNING
+    """A finding has the worst of its faults."""
+    value: Callable[[Sequence[ReportedFault]], str] | None = None
+    """Returns `{value}` for the faults of one finding."""
+    unit: str = ""
+    """What `amount` counts. `{count}` has it, as in `2 paths`, and the fault with the least comes first."""
+    details: Callable[[Cluster, ReportedFault], list[str]] | None = None
+    applies: Callable[[Cluster, ReportedFault], bool] = has_its_node
+    """Whether the lab still has the fault's object, and hasn't removed its cause. A fault goes with its VM anyway."""
+    concerns: Callable[[Cluster, ReportedFault, Effect], bool] = is_on_its_node
+    """Whether a fault that isn't one of a VM endangers an effect."""
+    is_harmless: Callable[[ReportedFault], bool] = lambda _: False
+    """Whether a fault is too slight to endanger anything yet."""
+    is_of_volume: bool = False
+    """Whether its part is a volume. It then goes with the volume, and only concerns what uses that."""
+    is_between_vms: bool = False
+    """Whether it takes two VMs with the same part. A warning on one then names the others too."""
+    exposes_vms: bool = False
+    """Whether it puts all VMs of its nodes at risk."""
+    fails_test: bool = False
+    """Whether its test in Validate fails although it's only a warning."""
+    explains: tuple[str, ...] = ()
+    """Codes of Validate's findings that can have this cause."""
+
+
+class HealthCheck(NamedTuple):
+    """One condition that Health looks for."""
+
+    condition: str
+    """Its title."""
+    finds: tuple[str | FaultRule, ...]
+    """The kinds of its findings: a rule for a reported fault, or else how the keys begin."""
+    needs: tuple[Topic, ...]
+    """If the query for one of these fails, the condition may be there unseen, and its questions are unknown."""
+    validate: str | None = None
+    """The test of Validate that shows it."""
+    changes: tuple[Question, ...] = ()
+    """The questions whose answers the condition changes."""
+    endangers: tuple[RequestAction, ...] = ()
+    """A request that does one of these to the objects of a finding warns of it. If the lab simulates the condition,
+    the request's own check does that, and may refuse."""
+    code: str = ""
+    """The problem code of that warning. Empty: the kind of the finding."""
+    told_as: tuple[str, ...] = ()
+    """The codes of a request's own problems that say the same, and so replace the warning."""
+    doubt: str = ""
+    """Why those questions are unknown while the condition is there, as a clause with `{names}`. Empty: the simulation
+    has the condition, or the plan warns of it."""
+    listed_as: str = ""
+    """Its phrase under Checked or Not checked. Empty: that of another check, or of a missing fact, stands for it."""
+    is_of_nodes: bool = False
+    """Whether `of the nodes` follows that phrase."""
+    reads: Topic | None = None
+    """The one of `needs` that only a real cluster has, and that older collectors lack."""
+    remark: str = ""
+    """Its thresholds and limits, for the guide."""
+
+    @property
+    def kinds(self) -> list[str]:
+        """Return how the keys of its findings begin."""
+        return [kind if isinstance(kind, str) else kind.state.finding_kind for kind in self.finds]

@@ -1,0 +1,353 @@
+"""Health's checks of live migration, drains and networks."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, ReportedFault, Topic
+from hvgui.cluster.results.severity import HealthSeverity, Urgency, critical_if
+from hvgui.cluster.rules.effects import Effect, RequestAction
+from hvgui.cluster.rules.health.check import (
+    DRAINS,
+    MOVES,
+    START_OR_ARRIVE,
+    START_OR_LEAVE,
+    Each,
+    FaultRule,
+    HealthCheck,
+    is_on_its_node,
+    is_vm_running,
+    logged_lines,
+)
+from hvgui.cluster.rules.reported_faults import faults_of
+from hvgui.cluster.rules.switches import switch_name
+
+
+def _uses_its_switch(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
+    switches = (switch_name(cluster, adapter) for vm in effect.vms for adapter in vm.adapters)
+    return is_on_its_node(cluster, fault, effect) and fault.part in switches
+
+
+def _crosses_firmware(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
+    """Only the nodes with an unusual version have a fault, and those with the same one get along."""
+    if not is_on_its_node(cluster, fault, effect):
+        return False
+    alike = {other.name for other in faults_of(cluster, fault.kind) if other.state == fault.state}
+    return not fault.state or any(cluster.nodes[node].name not in alike for node in effect.nodes)
+
+
+CHECKS = (
+    HealthCheck(
+        "Missing virtual switch",
+        ("missing-switch",),
+        (Topic.SWITCHES,),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_TO,),
+        listed_as="virtual switches",
+        is_of_nodes=True,
+    ),
+    HealthCheck(
+        "A VM's switch is on no node",
+        (
+            FaultRule(
+                BadState.SWITCH_UNKNOWN,
+                "No node has the virtual switch {parts} of {who}",
+                "The next start can fail, also that after a failover.",
+                "Connect the adapter to a switch that all nodes have.",
+                Urgency.ON_FAILURE,
+                Each.PART,
+                severity=HealthSeverity.CRITICAL,
+            ),
+        ),
+        (Topic.SWITCHES, Topic.VM_ADAPTERS),
+        changes=MOVES,
+        endangers=START_OR_LEAVE,
+        told_as=("no-switch",),
+        doubt="no node has a virtual switch that is set for {names}",
+    ),
+    HealthCheck(
+        "A switch is external only on some nodes",
+        (
+            FaultRule(
+                BadState.SWITCH_NOT_EXTERNAL,
+                "The virtual switch {parts} isn't external on {who}",
+                "VMs that run or fail over there have no network. On other nodes, the switch is external.",
+                "Bind the switch to its network adapters again.",
+                each=Each.PART,
+                severity=HealthSeverity.CRITICAL,
+                concerns=_uses_its_switch,
+            ),
+        ),
+        (Topic.SWITCHES,),
+        validate="cluster.vm-networks",
+        changes=MOVES,
+        endangers=START_OR_ARRIVE,
+        doubt="a virtual switch isn't external on {names}",
+        remark="If VMs use it",
+    ),
+    HealthCheck(
+        "A VM's adapter isn't connected",
+        (
+            FaultRule(
+                BadState.ADAPTER_DISCONNECTED,
+                "A network adapter of {who} isn't connected",
+                "It has a virtual switch, but had no connection when the cluster was read.",
+                "Connect the adapter to its switch again.",
+                each=Each.FAULT,
+                applies=is_vm_running,
+            ),
+        ),
+        (Topic.VM_ADAPTERS,),
+    ),
+    HealthCheck(
+        "Different processors",
+        ("processors",),
+        (Topic.PROCESSOR_MODELS,),
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+        listed_as="processors",
+        is_of_nodes=True,
+    ),
+    HealthCheck(
+        "Protected adapter on an internal or private switch",
+        ("protected-inner-switch",),
+        (Topic.SWITCHES, Topic.VM_ADAPTERS),
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+    ),
+    HealthCheck(
+        "No network for live migration, or a slow one beside a faster one",
+        ("no-migration-network", "slow-migration-network"),
+        (Topic.MIGRATION_SETTINGS, Topic.LINK_SPEEDS),
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+    ),
+    HealthCheck(
+        "Live migration is turned off",
+        ("not-read:live migration",),
+        (Topic.LIVE_MIGRATION, Topic.MIGRATION_ENABLED),
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+        code="migration-off",
+    ),
+    HealthCheck(
+        "Different performance options for live migration",
+        (
+            FaultRule(
+                BadState.MIGRATION_OPTIONS,
+                "{who} {has} another performance option for live migration",
+                "The lab uses that of the first node for all, so real migrations can take longer.",
+                "Select the same performance option in the Hyper-V settings of all nodes.",
+                Urgency.IN_MAINTENANCE,
+                severity=HealthSeverity.INFO,
+            ),
+        ),
+        (Topic.MIGRATION_SETTINGS,),
+    ),
+    HealthCheck(
+        "A cluster network is down or partitioned",
+        ("network",),
+        (Topic.NETWORKS, Topic.NETWORK_STATES),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_TO,),
+    ),
+    HealthCheck(
+        "Recent failed migrations",
+        (
+            FaultRule(
+                BadState.MIGRATION_FAILED,
+                "The last live migration of {who} has failed",
+                "The next drain can fail in the same way.",
+                "Find the cause under What happened in Cluster Events, and test with Compare-VM.",
+                Urgency.IN_MAINTENANCE,
+                details=logged_lines,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+        code="real-fault",
+        remark="In the last week, unless the VM has moved since",
+    ),
+    HealthCheck(
+        "The last drain has failed",
+        (
+            FaultRule(
+                BadState.NODE_DRAIN,
+                "The last drain of {who} has failed",
+                "The next one can fail in the same way.",
+                "Find the role that couldn't move in the cluster's events.",
+                Urgency.IN_MAINTENANCE,
+                Each.FAULT,
+            ),
+        ),
+        (Topic.NODE_STATES,),
+        validate="cluster.nodes",
+        changes=DRAINS,
+        endangers=(RequestAction.DRAIN,),
+        code="real-fault",
+    ),
+    HealthCheck(
+        "A role is locked from moving",
+        (
+            FaultRule(
+                BadState.ROLE_LOCKED,
+                "{who} {is} locked from moving",
+                "The lab ignores the lock, so it isn't known whether the real cluster allows a move or a drain.",
+                "Find out what has set the role's LockedFromMoving, and clear it before maintenance.",
+                Urgency.IN_MAINTENANCE,
+            ),
+        ),
+        (Topic.ROLES,),
+        changes=DRAINS,
+        endangers=(RequestAction.MOVE_AWAY,),
+        code="not-known",
+        doubt="the role of {names} is locked from moving",
+        remark="Balancing doesn't move the VM",
+    ),
+    HealthCheck(
+        "VM stuck in an operation",
+        (
+            FaultRule(
+                BadState.VM_BUSY,
+                "{who} {is} busy with a backup, a checkpoint or a merge",
+                "That's normal for a while. A VM can't move until it ends, so a drain waits or fails.",
+                "Check with Get-VM that the status has ended since the cluster was read.",
+                Urgency.IN_MAINTENANCE,
+                severity=HealthSeverity.INFO,
+            ),
+        ),
+        (Topic.VM_OPERATIONS,),
+        changes=DRAINS,
+        endangers=(RequestAction.MOVE_AWAY, RequestAction.CHECKPOINT, RequestAction.REWRITE),
+        code="backing-up",
+        listed_as="VMs that are stuck in an operation",
+        reads=Topic.VM_OPERATIONS,
+        remark="Only mentioned, because one reading can't tell how long it has lasted",
+    ),
+    HealthCheck(
+        "Different firmware",
+        (
+            FaultRule(
+                BadState.FIRMWARE,
+                "{who} {has} different firmware than nodes of the same model",
+                "VMs that started on the newer firmware may not live migrate to the older.",
+                "Install the same firmware on all nodes, and test moves with Compare-VM until then.",
+                Urgency.IN_MAINTENANCE,
+                concerns=_crosses_firmware,
+            ),
+        ),
+        (Topic.FIRMWARE,),
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+        code="other-firmware",
+        listed_as="firmware",
+        is_of_nodes=True,
+        reads=Topic.FIRMWARE,
+        remark="Microcode and processor mitigations aren't compared",
+    ),
+    HealthCheck(
+        "A node doesn't listen for live migrations",
+        (
+            FaultRule(
+                BadState.NO_MIGRATION_LISTENER,
+                "Nothing listens for live migrations on {who}",
+                "Other nodes have port 6600 open. Without it, VMs can't live migrate to a node.",
+                "Restart the Hyper-V Virtual Machine Management service there, and check the port again.",
+                Urgency.IN_MAINTENANCE,
+            ),
+        ),
+        (Topic.MIGRATION_PORTS,),
+        validate="network.communication",
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE_TO,),
+        code="real-fault",
+        listed_as="migration ports",
+        reads=Topic.MIGRATION_PORTS,
+        remark="If other nodes do. Firewalls aren't tested.",
+    ),
+    HealthCheck(
+        "A virtual switch has lost links",
+        (
+            FaultRule(
+                BadState.ADAPTER_DOWN,
+                "{who} has lost the link of {parts}",
+                "Its virtual switch has {count} left. Without one, the VMs on it have no network.",
+                "Check the adapter, its cable and its switch port.",
+                each=Each.NODE,
+                severity=lambda _, fault: critical_if(fault.amount == 0),
+                unit="working adapter",
+                is_harmless=lambda fault: fault.amount > 0,
+                exposes_vms=True,
+            ),
+        ),
+        (Topic.ADAPTER_STATES,),
+        validate="network.configuration",
+        changes=MOVES,
+        endangers=START_OR_ARRIVE,
+        code="no-uplink",
+        doubt="a virtual switch has no link on {names}",
+        listed_as="network adapters",
+        reads=Topic.ADAPTER_STATES,
+        remark="Answers change once it has none left. LBFO teams and RDMA aren't checked.",
+    ),
+    HealthCheck(
+        "Packet sizes differ",
+        (
+            FaultRule(
+                BadState.PACKET_SIZE,
+                "{who} {has} another packet size on {parts} than other nodes",
+                "Large packets get lost, so nodes can drop out under load.",
+                "Set the same jumbo packet size on all adapters of the network.",
+                Urgency.IN_MAINTENANCE,
+                Each.PART,
+            ),
+        ),
+        (Topic.ADAPTER_STATES,),
+        validate="network.communication",
+    ),
+    HealthCheck(
+        "A drain would save or stop some VMs instead of live migrating them",
+        ("saved-by-drains", "stopped-by-drains"),
+        (Topic.MOVE_TYPES, Topic.PRIORITIES),
+        changes=DRAINS,
+        endangers=(RequestAction.DRAIN,),
+    ),
+    HealthCheck(
+        "A patch night stops, overloads a node or interrupts VMs",
+        ("patch-night",),
+        (Topic.MIGRATION_SETTINGS,),
+        changes=DRAINS,
+    ),
+    HealthCheck(
+        "Duplicate MAC address",
+        (
+            FaultRule(
+                BadState.MAC_DUPLICATE,
+                "{who} have the same MAC address",
+                "While they run at the same time, they lose traffic that is sent to {parts}.",
+                "Give each of them its own address.",
+                each=Each.PART,
+                is_between_vms=True,
+            ),
+        ),
+        (Topic.VM_ADAPTERS,),
+        validate="cluster.vm-networks",
+        endangers=(RequestAction.START,),
+    ),
+    HealthCheck(
+        "Nodes share a range of MAC addresses",
+        (
+            FaultRule(
+                BadState.MAC_RANGE,
+                "{who} don't have their own ranges of MAC addresses",
+                "Two VMs can get the same address, and then both lose traffic.",
+                "Give each node its own MAC address range in Virtual Switch Manager.",
+                Urgency.SOMEDAY,
+            ),
+        ),
+        (Topic.MAC_RANGES,),
+        validate="cluster.vm-networks",
+        listed_as="MAC address ranges",
+        reads=Topic.MAC_RANGES,
+    ),
+)

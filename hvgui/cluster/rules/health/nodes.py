@@ -1,0 +1,391 @@
+"""Health's checks of the nodes, of the cluster's own resources, and of Windows' logs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
+from hvgui.cluster.results.severity import HealthSeverity, Urgency, critical_if
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health.check import (
+    DRAINS,
+    MOVES,
+    START_OR_ARRIVE,
+    START_OR_LEAVE,
+    Each,
+    FaultRule,
+    HealthCheck,
+    always,
+    logged_lines,
+)
+from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
+
+_EXHAUSTED_BYTES = GIB
+_KERBEROS_SECONDS = 300
+"""The default limit for the difference between two clocks."""
+_HYPER_V = "vmms"
+_SERVICES = {
+    "clussvc": "Cluster",
+    _HYPER_V: "Hyper-V Virtual Machine Management",
+    "lanmanserver": "Server",
+    "lanmanworkstation": "Workstation",
+    "msiscsi": "Microsoft iSCSI Initiator",
+}
+
+
+def _service_name(faults: Sequence[ReportedFault]) -> str:
+    return _SERVICES.get(faults[0].part.lower(), faults[0].part)
+
+
+def _severity_of_stopped(_: Cluster, fault: ReportedFault) -> HealthSeverity:
+    return critical_if(fault.part.lower() == _HYPER_V)
+
+
+def _severity_of_startup_type(_: Cluster, fault: ReportedFault) -> HealthSeverity:
+    return critical_if(fault.part.lower() == _HYPER_V and fault.state.lower() == "disabled")
+
+
+CHECKS = (
+    HealthCheck(
+        "No room for a node's VMs",
+        ("no-reserve", "vm-too-large", "overload", "full-nodes", "n-1-unknown"),
+        (Topic.NODE_MEMORY, Topic.VM_MEMORY, Topic.LOADS),
+        changes=MOVES,
+        remark="Also if other VMs would be stopped or a node overloaded",
+    ),
+    HealthCheck(
+        "Memory, processors or storage run out",
+        ("runs-out",),
+        (Topic.GROWTH,),
+        changes=(Question.SPACE,),
+    ),
+    HealthCheck(
+        "A site, rack or chassis can't fail",
+        ("sites",),
+        (Topic.FAULT_DOMAINS,),
+        changes=(Question.SITE,),
+        remark="Not if all nodes are in it",
+    ),
+    HealthCheck(
+        "Node down, paused, isolated or quarantined",
+        ("node", "node-needed"),
+        (Topic.NODE_STATES,),
+        changes=(*MOVES, Question.QUORUM),
+        endangers=(RequestAction.MOVE_TO,),
+    ),
+    HealthCheck(
+        "The cluster avoids a node",
+        (
+            FaultRule(
+                BadState.NODE_AVOIDED,
+                "The cluster avoids placing roles on {who}",
+                "The simulation uses the node like any other.",
+                "Find out why its status is AvoidPlacement.",
+                Urgency.ON_FAILURE,
+                Each.FAULT,
+            ),
+        ),
+        (Topic.NODE_STATES,),
+        validate="cluster.nodes",
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_TO,),
+        doubt="the cluster avoids placing roles on {names}",
+    ),
+    HealthCheck(
+        "The cluster's computer account can't sign in",
+        (
+            FaultRule(
+                BadState.NAME_SIGN_IN,
+                "The network name {parts} can't sign in to the domain",
+                "The file share witness, the Replica Broker and live migrations can fail.",
+                "Check that its computer account exists and is enabled, and repair the name in Failover Cluster "
+                "Manager.",
+                Urgency.ON_FAILURE,
+                Each.PART,
+                details=logged_lines,
+            ),
+        ),
+        (Topic.CLUSTER_CONDITION,),
+        validate="system.active-directory",
+        changes=DRAINS,
+        endangers=(RequestAction.MOVE_AWAY, RequestAction.LIVE_MIGRATE),
+        code="real-fault",
+        listed_as="the cluster's names",
+        reads=Topic.CLUSTER_CONDITION,
+        remark="Also after event 1228 in the last day. Active Directory itself isn't queried.",
+    ),
+    HealthCheck(
+        "A name can't register in DNS",
+        (
+            FaultRule(
+                BadState.NAME_NOT_IN_DNS,
+                "The network name {parts} can't register in DNS",
+                "Tools and clients may not find it when its address changes or its record expires.",
+                "Give the cluster's computer account the right to update that DNS record.",
+                Urgency.SOMEDAY,
+                Each.PART,
+            ),
+        ),
+        (Topic.CLUSTER_CONDITION,),
+        validate="system.active-directory",
+    ),
+    HealthCheck(
+        "Failed core resources",
+        (
+            FaultRule(
+                BadState.CORE_GROUP,
+                "The cluster's core resources aren't all online",
+                "Their group was {fault.state} when the cluster was read: the cluster's name, its address or "
+                "its witness is gone.",
+                "Find the resource under Cluster Core Resources in Failover Cluster Manager, and bring it online.",
+                each=Each.FAULT,
+                fails_test=True,
+            ),
+        ),
+        (Topic.ROLES,),
+        validate="cluster.resource-status",
+    ),
+    HealthCheck(
+        "A role or its resource isn't online",
+        (
+            FaultRule(
+                BadState.ROLE,
+                "The role {who} isn't online",
+                "Its state, or that of a resource, was {fault.state} when the cluster was read.",
+                "Find the resource in Failover Cluster Manager, and bring it online.",
+                each=Each.FAULT,
+                applies=always,
+                fails_test=True,
+            ),
+        ),
+        (Topic.ROLES, Topic.ROLE_STATES),
+        validate="cluster.resource-status",
+        changes=MOVES,
+        endangers=START_OR_LEAVE,
+        doubt="the role of {names} isn't online",
+    ),
+    HealthCheck(
+        "Pending restart",
+        (
+            FaultRule(
+                BadState.RESTART_PENDING,
+                "{who} {is} waiting for a restart",
+                "Updates are only half installed, and the next restart takes longer.",
+                "Drain and restart one node at a time.",
+                Urgency.IN_MAINTENANCE,
+            ),
+        ),
+        (Topic.RESTARTS,),
+        validate="system.updates",
+    ),
+    HealthCheck(
+        "Automatic updates",
+        (
+            FaultRule(
+                BadState.RESTART_SCHEDULED,
+                "Windows Update installs updates automatically on {who}",
+                "Nodes can restart outside your plan, and at the same time.",
+                "Change the policy Configure Automatic Updates, and use Cluster-Aware Updating.",
+                Urgency.IN_MAINTENANCE,
+            ),
+        ),
+        (Topic.RESTARTS,),
+        changes=DRAINS,
+        endangers=(RequestAction.RESTART_NODE,),
+        code="real-fault",
+        listed_as="restarts",
+        is_of_nodes=True,
+        reads=Topic.RESTARTS,
+        remark="The schedule of Cluster-Aware Updating isn't checked",
+    ),
+    HealthCheck(
+        "Nodes aren't drained when they shut down",
+        (
+            FaultRule(
+                BadState.NO_DRAIN_ON_SHUTDOWN,
+                "A node that shuts down isn't drained first",
+                "A plain restart of a node interrupts its VMs.",
+                "Set the cluster's DrainOnShutdown to 1.",
+                Urgency.IN_MAINTENANCE,
+                Each.FAULT,
+            ),
+        ),
+        (),
+    ),
+    HealthCheck(
+        "Stopped service",
+        (
+            FaultRule(
+                BadState.SERVICE_STOPPED,
+                "The {value} service isn't running on {who}",
+                "Clustered VMs and their volumes need it on every node.",
+                "Start the service, and set its startup type to Automatic.",
+                each=Each.PART,
+                severity=_severity_of_stopped,
+                value=_service_name,
+            ),
+        ),
+        (Topic.SERVICES,),
+        validate="system.required-services",
+        changes=MOVES,
+        endangers=(RequestAction.START, RequestAction.MOVE_AWAY, RequestAction.MOVE_TO, RequestAction.CONFIGURE),
+        doubt="a service that VMs need isn't running on {names}",
+        listed_as="services",
+        is_of_nodes=True,
+        reads=Topic.SERVICES,
+        remark="Critical if it's Hyper-V's own",
+    ),
+    HealthCheck(
+        "A service doesn't start automatically",
+        (
+            FaultRule(
+                BadState.SERVICE_NOT_AUTOMATIC,
+                "The {value} service doesn't start automatically on {who}",
+                "After a restart, the node can be without its cluster, VMs or volumes.",
+                "Set the service's startup type to Automatic.",
+                Urgency.IN_MAINTENANCE,
+                Each.PART,
+                severity=_severity_of_startup_type,
+                value=_service_name,
+            ),
+        ),
+        (Topic.SERVICES,),
+        validate="system.required-services",
+        changes=DRAINS,
+        endangers=(RequestAction.RESTART_NODE,),
+        code="real-fault",
+    ),
+    HealthCheck(
+        "A group policy removes the logon right of VMs",
+        (
+            FaultRule(
+                BadState.VM_RIGHTS,
+                "VMs were denied a logon right on {who}",
+                "Error 0x80070569 was logged in the week before the reading. "
+                "Starts, migrations and backups fail with it.",
+                "Give NT VIRTUAL MACHINE\\Virtual Machines the right Log on as a service in the group policy.",
+                Urgency.ON_FAILURE,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        changes=MOVES,
+        endangers=START_OR_ARRIVE,
+        code="real-fault",
+        doubt="VMs were denied a logon right on {names}",
+        listed_as="recent errors",
+        is_of_nodes=True,
+        reads=Topic.RECENT_ERRORS,
+        remark="Once it has caused an error. Reading the policy would write a file on the node.",
+    ),
+    HealthCheck(
+        "Clocks differ",
+        (
+            FaultRule(
+                BadState.CLOCK,
+                "The time on {who} is off by {value}",
+                "From a difference of 5 minutes, sign-ins between nodes fail, and with them live migrations.",
+                "Check the time source of each node with w32tm /query /status.",
+                Urgency.SOON,
+                value=lambda faults: format_seconds(max(fault.amount for fault in faults)),
+                is_harmless=lambda fault: fault.amount <= _KERBEROS_SECONDS,
+            ),
+        ),
+        (Topic.CLOCKS,),
+        validate="system.active-directory",
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+        code="real-fault",
+        listed_as="clocks",
+        is_of_nodes=True,
+        reads=Topic.CLOCKS,
+        remark="By a minute or more",
+    ),
+    HealthCheck(
+        "Full system drive",
+        (
+            FaultRule(
+                BadState.SYSTEM_DRIVE_FULL,
+                "The system drive of {who} has only {value} free",
+                "Updates can fail, and the node becomes unstable when the drive is full.",
+                "Free space on the drive, for example by removing memory dumps and old logs.",
+                Urgency.SOON,
+                Each.NODE,
+                severity=lambda _, fault: critical_if(fault.amount < _EXHAUSTED_BYTES),
+                value=lambda faults: format_bytes(faults[0].amount),
+            ),
+        ),
+        (Topic.SYSTEM_SPACE,),
+        changes=DRAINS,
+        endangers=(RequestAction.RESTART_NODE,),
+        code="real-fault",
+        listed_as="free space on system drives",
+        is_of_nodes=True,
+        reads=Topic.SYSTEM_SPACE,
+        remark="Less than 10 GB is free, or 30 GB on Azure Local",
+    ),
+    HealthCheck(
+        "Different system drive letters",
+        ("validate:system.system-drive",),
+        (Topic.NODE_WINDOWS,),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_TO,),
+        code="system-drive",
+        doubt="the path of ClusterStorage is different on {names}",
+    ),
+    HealthCheck(
+        "Different updates",
+        ("missing-updates", "validate:system.updates"),
+        (Topic.UPDATES,),
+        listed_as="updates",
+        is_of_nodes=True,
+        remark="An update counts if at least half of the nodes have it",
+    ),
+    HealthCheck("Heartbeat settings are stricter than the default", ("strict-heartbeats",), (Topic.HEARTBEATS,)),
+    HealthCheck(
+        "A node dropped out of the cluster",
+        (
+            FaultRule(
+                BadState.NODE_REMOVED,
+                "A node dropped out of the cluster recently",
+                "{who} logged event 1135 in the week before the reading. If that repeats, the node is quarantined.",
+                "Find the node in Cluster Events or in the event, and check why it restarted or missed its heartbeats.",
+                Urgency.SOON,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        remark="In the last week",
+    ),
+    HealthCheck(
+        "Other failures and errors in Windows' logs",
+        (
+            FaultRule(
+                BadState.FAILURE_NOT_OVER,
+                "A failure in Windows' logs may not be over",
+                "{parts}. No event shows the end of that.",
+                "Look at the evidence under What happened in Cluster Events, and check that it works again.",
+                details=logged_lines,
+            ),
+            FaultRule(
+                BadState.UNPLACED_ERRORS,
+                "Windows logged {count} that hvgui can't place",
+                "That was in the day before the reading. Something may have failed that no other check sees.",
+                "Read what Windows says under What happened in Cluster Events.",
+                Urgency.SOON,
+                unit="error",
+                details=logged_lines,
+            ),
+            FaultRule(
+                BadState.LOGGED_NOTES,
+                "Windows logged warnings or older errors",
+                "hvgui can't tell whether they still matter.",
+                "Read what Windows says under What happened in Cluster Events.",
+                Urgency.SOMEDAY,
+                severity=HealthSeverity.INFO,
+                details=logged_lines,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        remark="Warnings, and errors that are more than a day old, are information",
+    ),
+)

@@ -1,0 +1,131 @@
+"""Health's checks of Storage Spaces Direct."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
+from hvgui.cluster.results.severity import HealthSeverity, Urgency, critical_if
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health.check import (
+    Each,
+    FaultRule,
+    HealthCheck,
+    always,
+)
+
+_STORAGE = (Question.STORAGE,)
+_WITHOUT_A_NODE = (RequestAction.DRAIN, RequestAction.TAKE_OUT)
+_UNUSABLE = ("Unhealthy", "Read-only", "No Redundancy", "Detached")
+"""States of a pool or a virtual disk that waiting doesn't end."""
+
+
+def _severity_of_state(_: Cluster, fault: ReportedFault) -> HealthSeverity:
+    return critical_if(fault.state in _UNUSABLE)
+
+
+CHECKS = (
+    HealthCheck(
+        "Unhealthy or detached virtual disk",
+        (
+            FaultRule(
+                BadState.VIRTUAL_DISK,
+                "The virtual disk {fault.name} isn't healthy",
+                "Its state was {fault.state} when the cluster was read, which its drives don't explain.",
+                "Run Get-VirtualDisk and Get-HealthFault on a node, and don't take out a node until it is healthy.",
+                each=Each.FAULT,
+                severity=_severity_of_state,
+                applies=always,
+                concerns=always,
+            ),
+            "pool-at-risk",
+        ),
+        (Topic.POOL,),
+        validate="storage.pool-volumes",
+        changes=_STORAGE,
+        endangers=_WITHOUT_A_NODE,
+    ),
+    HealthCheck(
+        "Read-only or degraded pool",
+        (
+            FaultRule(
+                BadState.POOL,
+                "The storage pool isn't healthy",
+                "Its state was {fault.state} when the cluster was read, which its drives don't explain.",
+                "Run Get-StoragePool and Get-HealthFault on a node, and don't take out a node until it is healthy.",
+                each=Each.FAULT,
+                severity=_severity_of_state,
+            ),
+            "not-read:pool",
+        ),
+        (Topic.POOL,),
+        validate="storage.pool-volumes",
+        changes=_STORAGE,
+        endangers=_WITHOUT_A_NODE,
+    ),
+    HealthCheck(
+        "Failed or failing drive",
+        ("drive-failed", "drive-failing"),
+        (Topic.POOL,),
+        changes=_STORAGE,
+        endangers=_WITHOUT_A_NODE,
+    ),
+    HealthCheck(
+        "Unfinished repair, or suspended drives (storage maintenance mode)",
+        (
+            "pool",
+            FaultRule(
+                BadState.REPAIR,
+                "A repair of the storage pool has failed",
+                "The volume may still lack copies.",
+                "Run Get-StorageJob and Get-VirtualDisk on a node, and repair the virtual disk again.",
+                each=Each.FAULT,
+                applies=always,
+                concerns=always,
+            ),
+        ),
+        (Topic.POOL,),
+        validate="storage.pool-volumes",
+        changes=_STORAGE,
+        endangers=_WITHOUT_A_NODE,
+    ),
+    HealthCheck(
+        "Another storage job is running",
+        (
+            FaultRule(
+                BadState.STORAGE_JOB,
+                "The storage job {parts} hasn't finished",
+                "The runbook of a patch night waits for it before a drain, which the plan doesn't include.",
+                "Check with Get-StorageJob that it has finished before you begin.",
+                Urgency.IN_MAINTENANCE,
+                Each.PART,
+                severity=HealthSeverity.INFO,
+            ),
+        ),
+        (Topic.POOL,),
+        endangers=(RequestAction.DRAIN,),
+        remark="The runbook of a patch night waits for it",
+    ),
+    HealthCheck(
+        "No reserve, full pool, or only two copies",
+        ("pool-reserve", "pool-space", "two-copies"),
+        (Topic.POOL,),
+        changes=_STORAGE,
+    ),
+    HealthCheck(
+        "Fault of the Health Service",
+        (
+            FaultRule(
+                BadState.HEALTH_SERVICE,
+                "The Health Service reports the fault {parts}",
+                "{value}",
+                "Run Get-HealthFault on a node, and follow its recommendation.",
+                each=Each.PART,
+                value=lambda faults: faults[0].state or "The inventory doesn't give its reason.",
+            ),
+        ),
+        (Topic.HEALTH_FAULTS,),
+        listed_as="faults of the Health Service",
+        reads=Topic.HEALTH_FAULTS,
+        remark="From 2019 on",
+    ),
+)

@@ -1,0 +1,45 @@
+"""Health's checks of the quorum and the witness."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health.check import (
+    HealthCheck,
+)
+
+CHECKS = (
+    HealthCheck(
+        "Failed witness",
+        ("witness-failed",),
+        (Topic.QUORUM, Topic.WITNESS_STATE),
+        changes=(Question.QUORUM,),
+        endangers=(RequestAction.TAKE_OUT,),
+        code="witness",
+        listed_as="witness",
+    ),
+    HealthCheck(
+        "No quorum, no witness, or votes removed",
+        ("quorum", "no-witness", "no-spare-vote", "single-node"),
+        (Topic.QUORUM,),
+        changes=(Question.QUORUM,),
+        endangers=(RequestAction.TAKE_OUT,),
+        listed_as="quorum",
+    ),
+    HealthCheck(
+        "Witness inside the cluster",
+        ("witness-inside",),
+        (Topic.WITNESS_STATE,),
+        changes=(Question.QUORUM,),
+        endangers=(RequestAction.START, RequestAction.RESTART_NODE),
+        told_as=("stops-cluster",),
+        remark="If the share's server has the name of the cluster, a node, a VM or a role, "
+        "or the address of a node or a VM",
+    ),
+    HealthCheck(
+        "Witness share in DFS",
+        ("witness-in-dfs",),
+        (Topic.WITNESS_STATE,),
+        remark="If its path begins with the domain",
+    ),
+)

@@ -1,0 +1,54 @@
+"""Health's checks of Hyper-V Replica."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.gaps import BadState, Topic
+from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health.check import (
+    Each,
+    FaultRule,
+    HealthCheck,
+    always,
+)
+
+CHECKS = (
+    HealthCheck(
+        "Replication has stopped or lags",
+        ("replication",),
+        (Topic.REPLICATION,),
+        remark="It lags if it has missed three cycles and is at least 15 minutes behind",
+    ),
+    HealthCheck("Disk isn't replicated", ("unreplicated-disk",), (Topic.REPLICATION,)),
+    HealthCheck(
+        "Replica Broker is down",
+        (
+            FaultRule(
+                BadState.REPLICA_BROKER,
+                "{fault.name}, the Hyper-V Replica Broker, isn't online",
+                "It was {fault.state} when the cluster was read. Replication stops, at the latest when a VM moves.",
+                "Bring the role online in Failover Cluster Manager. If that fails, check its computer account.",
+                Urgency.SOON,
+                Each.FAULT,
+                applies=always,
+                concerns=lambda _, __, effect: any(vm.protection.replication is not None for vm in effect.vms),
+            ),
+        ),
+        (Topic.ROLES,),
+        validate="cluster.resource-status",
+        endangers=(RequestAction.MOVE_AWAY,),
+    ),
+    HealthCheck(
+        "Missing or expiring certificate",
+        ("replica-certificate-missing", "replica-certificate-expires"),
+        (Topic.REPLICA_CERTIFICATES,),
+        endangers=(RequestAction.MOVE_TO,),
+        remark="For primary VMs, from 30 days before it expires",
+    ),
+    HealthCheck(
+        "The replicas couldn't all start beside the running VMs",
+        ("replicas-dont-fit",),
+        (Topic.REPLICATION,),
+        remark="Test failovers aren't checked",
+    ),
+)

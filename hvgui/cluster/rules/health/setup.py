@@ -1,0 +1,93 @@
+"""Health's checks of the cluster's setup, whose findings come from the tests of Validate."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health.check import (
+    DRAINS,
+    MOVES,
+    HealthCheck,
+)
+
+CHECKS = (
+    HealthCheck(
+        "Nodes have too few networks in common",
+        (
+            "validate:network.configuration",
+            "validate:network.communication",
+            "validate:storage.csv-networks",
+            "validate:storage.pool-networks",
+        ),
+        (Topic.NETWORKS,),
+    ),
+    HealthCheck(
+        "A node blocks cluster traffic, or lacks a network of VMs",
+        ("validate:network.firewall", "validate:cluster.vm-networks"),
+        (Topic.NETWORKS,),
+        changes=MOVES,
+    ),
+    HealthCheck(
+        "Slow links",
+        ("validate:network.latency", "validate:network.speed"),
+        (Topic.LINK_SPEEDS,),
+        changes=DRAINS,
+    ),
+    HealthCheck(
+        "Nodes can't use a LUN",
+        ("validate:storage.potential", "validate:storage.reservation", "validate:storage.latency"),
+        (Topic.CLUSTER_DISKS,),
+        changes=MOVES,
+    ),
+    HealthCheck(
+        "Unsuitable or inaccessible witness",
+        ("validate:storage.witness", "validate:storage.pool-witness", "validate:cluster.quorum"),
+        (Topic.QUORUM,),
+        changes=(Question.QUORUM,),
+    ),
+    HealthCheck(
+        "Uneven drives, or a small reserve",
+        ("validate:storage.pool-drives", "validate:storage.pool-reserve"),
+        (Topic.POOL,),
+        changes=(Question.STORAGE,),
+    ),
+    HealthCheck(
+        "Different releases or hardware",
+        ("validate:system.versions", "validate:system.hardware", "validate:system.virtualisation"),
+        (Topic.NODE_WINDOWS, Topic.NODE_MEMORY),
+        changes=MOVES,
+    ),
+    HealthCheck(
+        "Processors, domains or services hinder a patch night",
+        (
+            "validate:system.manufacturers",
+            "validate:system.features",
+            "validate:system.active-directory",
+            "validate:system.cluster-service",
+        ),
+        (Topic.PROCESSOR_MODELS, Topic.WORKGROUPS),
+        changes=DRAINS,
+        endangers=(RequestAction.LIVE_MIGRATE,),
+    ),
+    HealthCheck(
+        "Unsupported or untidy settings",
+        (
+            "validate:network.ip",
+            "validate:network.subnets",
+            "validate:storage.paths",
+            "validate:storage.sizes",
+            "validate:storage.csv-settings",
+            "validate:system.drivers",
+            "validate:system.memory-dump",
+            "validate:system.installation-option",
+            "validate:system.required-services",
+            "validate:system.architecture",
+            "validate:system.service-packs",
+            "validate:system.limits",
+            "validate:cluster.names",
+            "validate:cluster.owners",
+            "validate:cluster.integration",
+        ),
+        (),
+    ),
+)

@@ -1,0 +1,247 @@
+"""Health's checks of VMs, and above all of what keeps them from starting on another node."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
+from hvgui.cluster.results.severity import HealthSeverity, Urgency
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health.check import (
+    MOVES,
+    START_OR_LEAVE,
+    USE_OF_FILES,
+    Each,
+    FaultRule,
+    HealthCheck,
+    is_vm_running,
+    logged_lines,
+)
+from hvgui.cluster.rules.vm_hardware import is_stuck, reachable_bytes
+from hvgui.cluster.values.units import format_bytes
+
+
+def _is_still_short(cluster: Cluster, fault: ReportedFault) -> bool:
+    return fault.vm is not None and reachable_bytes(cluster.vms[fault.vm]) < fault.amount
+
+
+def _severity_of_shortage(cluster: Cluster, fault: ReportedFault) -> HealthSeverity:
+    """It's a warning if a guest lacks memory that it may have. A maximum that is too low can be meant."""
+    is_starving = fault.vm is not None and is_stuck(cluster.vms[fault.vm])
+    return HealthSeverity.WARNING if is_starving else HealthSeverity.INFO
+
+
+def _shortage_details(cluster: Cluster, fault: ReportedFault) -> list[str]:
+    if fault.vm is None:
+        return []
+    vm = cluster.vms[fault.vm]
+    wants = f"{vm.name} wants {format_bytes(fault.amount)}"
+    reachable = format_bytes(reachable_bytes(vm))
+    if is_stuck(vm):
+        return [f"{wants} and stays at {reachable}, although its node had more. The cause isn't known."]
+    return [f"{wants} and can get {reachable}."]
+
+
+CHECKS = (
+    HealthCheck(
+        "VMs are unavailable already",
+        ("vms-unavailable",),
+        (Topic.VM_STATES,),
+        changes=MOVES,
+        doubt="the cause of the critical state of {names} isn't known",
+        remark="Unknown only after a critical state without a known cause",
+    ),
+    HealthCheck(
+        "Recent failed starts",
+        (
+            FaultRule(
+                BadState.START_FAILED,
+                "{who} failed on the real cluster, and {has}n't started there since",
+                "The next start can fail too.",
+                "Find the cause under What happened in Cluster Events, and remove it before you start the VM.",
+                details=logged_lines,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        endangers=(RequestAction.START,),
+        code="real-fault",
+        told_as=("failed-when-read",),
+        remark="In the last week, unless the VM has started since",
+    ),
+    HealthCheck(
+        "Virtual TPM's certificates missing on a node",
+        ("no-tpm-certificates",),
+        (Topic.VIRTUAL_TPMS, Topic.TPM_CERTIFICATES),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_TO,),
+    ),
+    HealthCheck(
+        "Virtual TPM without certificates on its own node",
+        ("not-read:unmatched tpms",),
+        (Topic.UNMATCHED_TPMS,),
+        changes=MOVES,
+        endangers=START_OR_LEAVE,
+        code="unmatched-tpm",
+    ),
+    HealthCheck(
+        "Local configuration or parent disk",
+        ("local-file",),
+        (Topic.VM_FOLDERS, Topic.DISK_CHAINS),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_AWAY,),
+    ),
+    HealthCheck(
+        "Local disk or ISO",
+        ("local-disk", "local-iso"),
+        (Topic.VM_DISKS, Topic.DVD_DRIVES),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_AWAY,),
+    ),
+    HealthCheck(
+        "Disk on a share of a node",
+        ("share-on-node",),
+        (Topic.VM_DISKS,),
+        changes=MOVES,
+        endangers=(RequestAction.RESTART_NODE,),
+        remark="If the server has a node's name or address. The share fails with that node.",
+    ),
+    HealthCheck(
+        "Other files on a share inside the cluster",
+        ("share-inside",),
+        (Topic.VM_DISKS, Topic.DVD_DRIVES, Topic.VM_FOLDERS),
+        changes=MOVES,
+        endangers=(RequestAction.RESTART_NODE,),
+        doubt="a file of {names} is on a share inside the cluster",
+        remark="Also if the server has the name of a VM",
+    ),
+    HealthCheck(
+        "VM isn't clustered, or may not restart or move",
+        ("not-clustered", "no-restart", "no-failover-left", "cannot-move"),
+        (Topic.VMS, Topic.ROLES, Topic.VM_DISKS),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_AWAY,),
+        listed_as="VMs that can't move or aren't clustered",
+    ),
+    HealthCheck(
+        "Only one possible owner",
+        ("one-owner",),
+        (Topic.POSSIBLE_OWNERS, Topic.CONFIGURATION_OWNERS),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_AWAY,),
+        remark="Those of the configuration resource count too",
+    ),
+    HealthCheck(
+        "Local checkpoint or paging folder",
+        ("local-checkpoint-folder", "local-paging-folder"),
+        (Topic.VM_FOLDERS,),
+        endangers=(RequestAction.CHECKPOINT,),
+    ),
+    HealthCheck(
+        "Stopped VM has lost its storage",
+        (
+            FaultRule(
+                BadState.VM_WITHOUT_STORAGE,
+                "{who} has lost its storage",
+                "Its state was {fault.state} when the cluster was read, so it won't start when it's needed.",
+                "Restore its files, or remove the VM.",
+                each=Each.FAULT,
+                fails_test=True,
+            ),
+        ),
+        (Topic.VM_STATES, Topic.VM_CONDITIONS),
+        validate="cluster.resource-status",
+        endangers=USE_OF_FILES,
+    ),
+    HealthCheck(
+        "Two VMs use one disk file",
+        (
+            FaultRule(
+                BadState.DISK_USED_TWICE,
+                "{who} {has} a disk file that another VM uses too",
+                "{parts} isn't a shared disk, so one VM can't start while the other runs.",
+                "Give each VM its own copy of the file, or remove the disk from one of them.",
+                Urgency.ON_FAILURE,
+                Each.PART,
+            ),
+        ),
+        (Topic.VM_DISKS,),
+        changes=MOVES,
+        endangers=START_OR_LEAVE,
+        doubt="another VM uses a disk file of {names}",
+        remark="Unless it's a shared disk",
+    ),
+    HealthCheck(
+        "Missing ISO",
+        ("missing-iso",),
+        (Topic.DVD_DRIVES, Topic.ISO_FILES),
+        changes=MOVES,
+        endangers=START_OR_LEAVE,
+        doubt="an ISO file of {names} is gone",
+        remark="Unless it's on a share. File permissions aren't read.",
+    ),
+    HealthCheck(
+        "A pass-through disk or a device of the node is assigned to the VM",
+        ("pass-through", "bound-device"),
+        (Topic.VM_DISKS, Topic.VM_DEVICES),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_AWAY,),
+    ),
+    HealthCheck(
+        "Virtual Fibre Channel differs",
+        ("no-virtual-san",),
+        (Topic.FIBRE_CHANNEL, Topic.VIRTUAL_SANS),
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_TO,),
+        remark="The zoning of the SAN isn't checked",
+    ),
+    HealthCheck(
+        "A VM exceeds a NUMA node, and NUMA spanning is off",
+        ("not-read:numa",),
+        (Topic.NUMA_NODES,),
+        changes=MOVES,
+        endangers=(RequestAction.LIVE_MIGRATE_TO,),
+    ),
+    HealthCheck(
+        "Redundant VMs share a node",
+        ("together", "rule-broken"),
+        (Topic.VMS, Topic.ROLES),
+        listed_as="VMs that belong apart",
+        remark="From affinity rules, and from names such as DC01 and DC02",
+    ),
+    HealthCheck(
+        "A failure breaks a placement rule",
+        ("failure-breaks-rule",),
+        (Topic.AFFINITY_RULES,),
+        changes=(Question.FAILOVER,),
+    ),
+    HealthCheck(
+        "A guest hangs, reports a fault or lacks memory",
+        (
+            FaultRule(
+                BadState.GUEST_SILENT,
+                "The guest of {who} has stopped answering",
+                "Its heartbeat was lost when the cluster was read, so it may hang.",
+                "Look at its console, and restart the guest or its heartbeat service.",
+                each=Each.FAULT,
+                applies=is_vm_running,
+            ),
+            FaultRule(
+                BadState.GUEST_APPLICATION,
+                "An application in {who} is in a critical state",
+                "Its guest reported that when the cluster was read.",
+                "Look at the monitored services in the guest.",
+                each=Each.FAULT,
+                applies=is_vm_running,
+            ),
+            FaultRule(
+                BadState.VM_SHORT_OF_MEMORY,
+                "{who} {has} less memory than the guest demands",
+                "The guest may be paging. Some guests report a high demand without needing it.",
+                "Check the memory in the guest, and raise the VM's memory or its maximum if it's short.",
+                severity=_severity_of_shortage,
+                details=_shortage_details,
+                applies=_is_still_short,
+            ),
+        ),
+        (Topic.VMS, Topic.GUEST_HEARTBEATS),
+    ),
+)

@@ -1,0 +1,273 @@
+"""Health's checks of shared volumes and of the SAN."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
+from hvgui.cluster.results.severity import Urgency, critical_if
+from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.health.check import (
+    DRAINS,
+    MOVES,
+    START_OR_ARRIVE,
+    Each,
+    FaultRule,
+    HealthCheck,
+    logged_lines,
+    node_of,
+    volume_of,
+)
+
+_CHECK_PATHS = "Check the cables, switches and adapters between {who} and the SAN, and its MPIO settings."
+
+
+def leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether one failure takes the volume offline to which a node has lost its connection, with VMs on it."""
+    volume = volume_of(cluster, fault)
+    if volume is None or (connected := cluster.luns[volume.lun].paths) is None:
+        return False
+    return sum(cluster.nodes[node].is_up for node in connected) <= 1 and bool(cluster.vms_on_volume(volume.id))
+
+
+def _is_still_disconnected(cluster: Cluster, fault: ReportedFault) -> bool:
+    node = node_of(cluster, fault)
+    volume = volume_of(cluster, fault)
+    if node is None or volume is None:
+        return False
+    return node.id not in (cluster.luns[volume.lun].paths or cluster.nodes)
+
+
+def _path_details(_: Cluster, fault: ReportedFault) -> list[str]:
+    return [f"{fault.amount:,} of {fault.usual_amount:,} paths to the LUN with the serial number {fault.part}."]
+
+
+CHECKS = (
+    HealthCheck(
+        "Nearly full or quickly filling volume",
+        ("volume-full", "volume-rising", "left-paused"),
+        (Topic.VOLUMES, Topic.VOLUME_SPACE),
+        changes=(Question.SPACE,),
+        endangers=(RequestAction.WRITE,),
+        told_as=("nearly-full", "little-room", "merge-needs-room"),
+        listed_as="free space",
+        remark="If it's 85 % full, will be full within 60 days, or has suddenly begun to fill up. It's critical "
+        "at 97 %, or with 14 days left. A date needs a week of history. "
+        "Shares count too, and local drives with VMs.",
+    ),
+    HealthCheck(
+        "Lost paths to a LUN",
+        (
+            FaultRule(
+                BadState.SAN_PATHS_LOST,
+                "{who} has lost paths to the SAN",
+                "It has only {count} to the LUN {fault.part}, where other nodes have {fault.usual_amount:,}. "
+                "The next fault can take its storage away.",
+                _CHECK_PATHS,
+                each=Each.NODE,
+                unit="path",
+                details=_path_details,
+                exposes_vms=True,
+            ),
+        ),
+        (Topic.SAN_PATHS,),
+        validate="storage.paths",
+        changes=DRAINS,
+        endangers=(RequestAction.MOVE_TO,),
+        listed_as="SAN paths",
+        reads=Topic.SAN_PATHS,
+        remark="With Microsoft's MPIO. The node's **Properties** tab shows them.",
+    ),
+    HealthCheck(
+        "Only one path to a LUN",
+        (
+            FaultRule(
+                BadState.SAN_SINGLE_PATH,
+                "{who} {has} only one path to a LUN",
+                "One cable fault, or the restart of a switch or a controller, takes the storage away.",
+                "Restore or add a second path through another adapter, switch and controller.",
+                exposes_vms=True,
+            ),
+        ),
+        (Topic.SAN_PATHS,),
+        validate="storage.paths",
+    ),
+    HealthCheck(
+        "A node lacks a LUN that most nodes have",
+        (
+            FaultRule(
+                BadState.SAN_LUN_MISSING,
+                "{who} lacks a LUN that other nodes have",
+                "MPIO doesn't list {parts} there, so the node has no path to it, or no redundant one.",
+                "Check that the LUN is presented to {who}, and that MPIO has claimed it (mpclaim -s -d).",
+                each=Each.NODE,
+                exposes_vms=True,
+            ),
+        ),
+        (Topic.SAN_PATHS,),
+        validate="storage.paths",
+        changes=DRAINS,
+        endangers=(RequestAction.MOVE_TO,),
+        remark="With Microsoft's MPIO, from three nodes on",
+    ),
+    HealthCheck(
+        "A node accesses a volume only through another node",
+        (
+            FaultRule(
+                BadState.VOLUME_NOT_CONNECTED,
+                "{who} reaches {parts} only through another node",
+                "A volume goes offline when the last node that is connected to its disk is drained or fails.",
+                "Check the paths from {who} to the SAN, and that the LUN is presented to it.",
+                each=Each.NODE,
+                severity=lambda cluster, fault: critical_if(leaves_one_connection(cluster, fault)),
+                applies=_is_still_disconnected,
+                is_of_volume=True,
+                exposes_vms=True,
+                explains=("lun-not-presented",),
+            ),
+        ),
+        (Topic.VOLUME_ACCESS,),
+        validate="storage.paths",
+        changes=MOVES,
+        endangers=(RequestAction.MOVE_TO,),
+        listed_as="each node's access to volumes",
+        reads=Topic.VOLUME_ACCESS,
+    ),
+    HealthCheck(
+        "A volume is paused on a node",
+        (
+            FaultRule(
+                BadState.VOLUME_PAUSED,
+                "{who} can't access {parts}",
+                "The volume was paused or unavailable there when the cluster was read, so VMs can't use it on "
+                "that node.",
+                "Run Get-ClusterSharedVolumeState again, and look for event 5120 in the node's System log.",
+                each=Each.NODE,
+                is_of_volume=True,
+            ),
+        ),
+        (Topic.VOLUME_ACCESS,),
+        validate="cluster.volumes",
+        changes=MOVES,
+        endangers=(*START_OR_ARRIVE, RequestAction.REWRITE, RequestAction.WRITE),
+        doubt="a volume was paused or unavailable on {names}",
+    ),
+    HealthCheck(
+        "A driver, or ReFS on a SAN, forces redirection",
+        (
+            FaultRule(
+                BadState.VOLUME_FILTERED,
+                "A driver forces redirected access to {parts}",
+                "The disk traffic of {who} crosses the cluster network, and can time out.",
+                "Find the filter driver with fltmc, often of antivirus or backup software, and update or remove it.",
+                is_of_volume=True,
+            ),
+            FaultRule(
+                BadState.REFS_ON_SAN,
+                "ReFS keeps {parts} in redirected access",
+                "On a SAN, the other nodes send their disk traffic through the volume's owner and the cluster network.",
+                "Move the VMs to a volume that is formatted with NTFS.",
+                is_of_volume=True,
+            ),
+        ),
+        (Topic.VOLUME_ACCESS,),
+        validate="cluster.volumes",
+    ),
+    HealthCheck(
+        "Volume or disk faulty, offline, redirected or in maintenance mode",
+        ("storage",),
+        (Topic.VOLUME_STATES, Topic.CLUSTER_DISKS),
+        changes=(*MOVES, Question.STORAGE),
+        endangers=(RequestAction.WRITE,),
+    ),
+    HealthCheck(
+        "iSCSI doesn't reconnect",
+        (
+            FaultRule(
+                BadState.ISCSI_NOT_PERSISTENT,
+                "{who} {has} iSCSI sessions that aren't persistent",
+                "After a restart, the node lacks those paths or LUNs.",
+                "Make each session persistent with Register-IscsiSession.",
+                Urgency.IN_MAINTENANCE,
+            ),
+        ),
+        (Topic.ISCSI_SESSIONS,),
+        validate="storage.paths",
+        changes=DRAINS,
+        endangers=(RequestAction.RESTART_NODE,),
+        code="real-fault",
+        listed_as="iSCSI sessions",
+        reads=Topic.ISCSI_SESSIONS,
+    ),
+    HealthCheck(
+        "Lost iSCSI connections",
+        (
+            FaultRule(
+                BadState.ISCSI_CONNECTIONS_LOST,
+                "{who} has fewer iSCSI connections than other nodes",
+                "It has only {count}. The next fault can take its storage away.",
+                _CHECK_PATHS,
+                each=Each.NODE,
+                unit="connection",
+                exposes_vms=True,
+            ),
+        ),
+        (Topic.ISCSI_SESSIONS,),
+        validate="storage.paths",
+        changes=DRAINS,
+        endangers=(RequestAction.MOVE_TO,),
+    ),
+    HealthCheck(
+        "Recent storage errors",
+        (
+            FaultRule(
+                BadState.STORAGE_ERRORS,
+                "Storage has stalled on {who} recently",
+                "That was in the week before the reading. A backup or a drain can cause it again, and pause VMs.",
+                "Look for the events 5120, 5142, 129 and 153 in the System log, and check the paths and drivers.",
+                Urgency.SOON,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        validate="storage.paths",
+        endangers=(RequestAction.DRAIN,),
+        remark="In the last week. Retries count from 10 on.",
+    ),
+    HealthCheck(
+        "Recent failed merges",
+        (
+            FaultRule(
+                BadState.MERGE_FAILED,
+                "The last disk merge of {who} has failed",
+                "No event shows that it has finished since. The next checkpoint or merge can fail too.",
+                "Find the cause under What happened in Cluster Events, and check which files the VM runs on.",
+                Urgency.SOON,
+                details=logged_lines,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        endangers=(RequestAction.CHECKPOINT, RequestAction.REWRITE),
+        code="real-fault",
+        remark="In the last week, unless one has finished since",
+    ),
+    HealthCheck(
+        "Damaged file system",
+        (
+            FaultRule(
+                BadState.FILE_SYSTEM_ERRORS,
+                "{who} {has} reported a damaged file system",
+                "That was in the week before the reading. Files on the volume can be lost.",
+                "Find the volume in event 55 or 98 of the System log, check your backup, and run Repair-Volume.",
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        validate="cluster.volumes",
+        endangers=(RequestAction.WRITE,),
+        remark="In the last week",
+    ),
+    HealthCheck(
+        "No room to save VMs",
+        ("no-room-to-save",),
+        (Topic.VOLUME_SPACE,),
+        endangers=(RequestAction.SAVE,),
+    ),
+)

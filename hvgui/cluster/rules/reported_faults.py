@@ -1,0 +1,19 @@
+"""Looks up the faults that were read from a real cluster. Thousands of VMs can have one, and plans ask for each."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.records.gaps import BadState, ReportedFault
+from hvgui.cluster.values.ids import VmId
+
+
+@remembered
+def faults_of(cluster: Cluster, kind: BadState) -> list[ReportedFault]:
+    """Return the faults of one kind, even those whose object is gone."""
+    return [fault for fault in cluster.gaps.faults if fault.kind is kind]
+
+
+@remembered
+def vms_with(cluster: Cluster, kind: BadState) -> frozenset[VmId]:
+    """Return the VMs with a fault of one kind, even those that are gone."""
+    return frozenset(fault.vm for fault in faults_of(cluster, kind) if fault.vm is not None)
