@@ -38,7 +38,7 @@ from two_worlds import (
 
 _VMS = ("WEB", "IDLE")
 """One runs, and the other is off. Each partial inventory lacks something of them, or of their node."""
-_NAMED_BY_RANGES = (*IN_EVERY_IMPORT, "link_bytes_per_second")
+_NAMED_BY_RANGES = (*IN_EVERY_IMPORT, "link_bytes_per_second", "link_speed_factor")
 """A time that rests on one of these is a range, and its answer names the guess."""
 _DURATION = re.compile(r"\b\d[\d.,]*\s(ms|s|min|h)\b(\s\d+\s(s|min)\b)?")
 """An event tells how long something took in the lab, which is a fact there."""

@@ -174,6 +174,8 @@ class Guess(enum.Enum):
     MIGRATION_SPEED = "migration speed"
     LINK_SPEED = "link speed"
     FILE_SIZE = "file size"
+    OWN_RECORD = "own record"
+    """The speeds are known, but the VM's own last migrations were worse."""
 
 
 class StorageWork(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

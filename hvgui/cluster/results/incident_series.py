@@ -51,6 +51,14 @@ class IncidentSeries(NamedTuple):
         return self.incidents[-1]
 
     @property
+    def _last_time(self) -> IncidentAccount:
+        """Return the latest incident without its own repeats, which the series has counted."""
+        first, *others = self.latest.parts
+        once = replace(first, times=1, last_failed_ns=None)
+        began_ns = first.last_failed_ns or self.latest.began_ns
+        return replace(self.latest, began_ns=began_ns, parts=(once, *others))
+
+    @property
     def is_repeated(self) -> bool:
         """Return whether it stands for several incidents."""
         return len(self.incidents) > 1
@@ -72,13 +80,13 @@ class IncidentSeries(NamedTuple):
         """Return the short line below the heading."""
         if not self.is_repeated:
             return incident_line(self.latest, moment)
-        return f"From {moment(self.incidents[0].began_ns)} to {moment(self.latest.began_ns)}"
+        return f"From {moment(self.incidents[0].began_ns)} to {moment(self._last_time.began_ns)}"
 
     def sentence(self, moment: MomentText) -> str:
         """Return the sentences that describe the series: how often it happened, and the latest incident."""
-        sentence = incident_sentence(self.latest, moment)
         if not self.is_repeated:
-            return sentence
+            return incident_sentence(self.latest, moment)
+        sentence = incident_sentence(self._last_time, moment)
         repeats = f"{self.title()}, beginning at {moment(self.incidents[0].began_ns)}."
         opening = f"{plain_title(self.latest)} at "
         if sentence.startswith(opening):
@@ -111,7 +119,8 @@ def series_of(incidents: Sequence[IncidentAccount]) -> list[IncidentSeries]:
         needed = _MIN_REPEATS
         if members[0].nodes:
             needed = _MIN_REPEATS_OF_A_NODE
-        if len(members) >= needed:
+        # An incident can have several repeats of its own.
+        if sum(member.parts[0].times for member in members) >= needed:
             repeated.update(dict.fromkeys(map(id, members), members))
     series = []
     for incident in incidents:

@@ -45,13 +45,26 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
     """How much more is written at the slow end, because the size of a file wasn't read."""
     is_assumed: bool = False
     """Whether the amount that is copied is a stand-in, so that even the ends aren't known."""
+    record: str = ""
+    """The sentence on the VM whose own last migrations were worst. Empty: none was worse than its forecast."""
+    record_seconds: float = 0.0
+    """What such records add to the slow end."""
+    record_blackout_seconds: float = 0.0
 
-    def stretched(self, part_seconds: float) -> tuple[float, float]:
-        """Return the ends of a part of the duration, such as a blackout, which is as much faster or slower."""
+    def of_step(self, step_seconds: float) -> tuple[float, float]:
+        """Return the ends of a part of the duration, which is as much faster or slower."""
         if self.unread_bytes or not self.seconds:
-            return part_seconds, part_seconds  # More data says nothing about the speed.
-        share = part_seconds / self.seconds
-        return share * self.low_seconds, share * self.high_seconds
+            return step_seconds, step_seconds  # More data says nothing about the speed.
+        share = step_seconds / self.seconds
+        # The logs don't say which step was slow.
+        return share * self.low_seconds, share * (self.high_seconds - self.record_seconds)
+
+    def stretched(self, blackout_seconds: float) -> tuple[float, float]:
+        """Return the ends of a blackout."""
+        low_seconds, high_seconds = self.of_step(blackout_seconds)
+        if self.guess is Guess.LINK_SPEED:
+            low_seconds = 0.0  # On a faster link, the passes may catch up with the guest.
+        return low_seconds, max(high_seconds, self.record_blackout_seconds)
 
     @property
     def ends_seconds(self) -> tuple[float, float]:
@@ -65,8 +78,16 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def doubt(self) -> str:
-        """Return the sentence that says why it's a range."""
-        return _DOUBTS[self.guess].format(storage=self.storage)
+        """Return why it's a range, in one or two sentences."""
+        return " ".join(self.doubts)
+
+    @property
+    def doubts(self) -> tuple[str, ...]:
+        """Return the sentences of `doubt`."""
+        if self.guess is Guess.OWN_RECORD:
+            return (self.record,)
+        guess = _DOUBTS[self.guess].format(storage=self.storage)
+        return (self.record, guess) if self.record else (guess,)
 
 
 def format_time_range(low_seconds: float, high_seconds: float) -> str:
@@ -106,7 +127,8 @@ def blackout_text(blackout_seconds: float, time_range: TimeRange | None = None, 
     """Format a forecast blackout. That of a real cluster is rough, and a long one stretches with the duration."""
     if not is_real or not blackout_seconds:
         return format_seconds(blackout_seconds)
-    if blackout_seconds < REAL_BLACKOUT_SECONDS:
+    had_long_one = time_range is not None and time_range.record_blackout_seconds > 0
+    if blackout_seconds < REAL_BLACKOUT_SECONDS and not had_long_one:
         return marked("about 1 s or less", time_range is not None and time_range.is_assumed)
     if time_range is None:
         figure, unit = _rounded(blackout_seconds, is_upward=True)

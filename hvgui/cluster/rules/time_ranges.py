@@ -27,6 +27,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.offloading import Offload
+from hvgui.cluster.rules.own_record import ForecastMove, with_own_records
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
 from hvgui.cluster.values.units import format_link_speed, in_seconds
 
@@ -233,7 +234,8 @@ def range_of_moves(cluster: Cluster, moves: Sequence[PlannedMove], seconds: floa
     """Return the range of some moves of a plan, which take `seconds` together."""
     tasks = [move.task for move in moves if move.task is not None]
     if len(tasks) < len(moves):
-        return planned_range(cluster, seconds)
+        estimates = (ForecastMove(move.vm, move.seconds, move.blackout_seconds) for move in moves)
+        return with_own_records(cluster, estimates, seconds, planned_range(cluster, seconds))
     return time_range_of(cluster, tasks, seconds)
 
 
@@ -248,8 +250,15 @@ def planned_range(cluster: Cluster, seconds: float) -> TimeRange | None:
     return TimeRange(seconds, seconds / MIGRATION_FACTOR, high_seconds, Guess.MIGRATION_SPEED)
 
 
-def _has_unread_link(cluster: Cluster, task: Task) -> bool:
-    return any(_is_unread(cluster, link) for link in _links_of(cluster, task))
+def _unread_links(cluster: Cluster, tasks: Iterable[Task]) -> list[Link]:
+    links = {link.key: link for task in tasks for link in _links_of(cluster, task)}
+    return [link for link in links.values() if _is_unread(cluster, link)]
+
+
+def _is_like_peers(cluster: Cluster, unread: Link) -> bool:
+    """Return whether another node is known to have the speed that is assumed for a link."""
+    peers = (link for link in cluster.links.values() if link.network == unread.network)
+    return any(link.bytes_per_second == unread.bytes_per_second and not _is_unread(cluster, link) for link in peers)
 
 
 def _is_unread(cluster: Cluster, link: Link) -> bool:
@@ -264,6 +273,15 @@ def time_range_of(cluster: Cluster, tasks: Iterable[Task], seconds: float) -> Ti
     if not cluster.sources.is_recorded:
         return None
     ended = [task for task in tasks if task.ended_ns is not None]
+    moves = (
+        ForecastMove(task.vm, busy_seconds((task,)), task.result.blackout_seconds)
+        for task in ended
+        if task.kind is TaskKind.LIVE_MIGRATION and task.result is not None
+    )
+    return with_own_records(cluster, moves, seconds, _range_of_guesses(cluster, ended, seconds))
+
+
+def _range_of_guesses(cluster: Cluster, ended: Sequence[Task], seconds: float) -> TimeRange | None:
     works = [work for task in ended for work in task.storage_work]
     parts = [part for part in (_storage_part(ended, works), _migration_part(cluster, ended)) if part is not None]
     if not parts:
@@ -329,13 +347,20 @@ def _storage_part(tasks: Sequence[Task], works: Sequence[StorageWork]) -> _Part 
 
 def _migration_part(cluster: Cluster, tasks: Sequence[Task]) -> _Part | None:
     migrations = [task for task in tasks if task.kind is TaskKind.LIVE_MIGRATION]
-    if not migrations or is_migration_speed_known(cluster, transport_of(cluster)):
+    if not migrations:
+        return None
+    unread = _unread_links(cluster, migrations)
+    are_like_peers = bool(unread) and all(_is_like_peers(cluster, link) for link in unread)
+    # Where no link was read, the measured times already stand for all of them.
+    if is_migration_speed_known(cluster, transport_of(cluster)) and not are_like_peers:
         return None
     seconds = busy_seconds(migrations)
     factor = MIGRATION_FACTOR
     if any(_is_beyond_published(cluster, task) for task in migrations):
         factor = _UNMEASURED_MIGRATION_FACTOR
-    if any(_has_unread_link(cluster, task) for task in migrations):
+    if are_like_peers:
+        return _Part(seconds, seconds / MIGRATION_FACTOR, seconds * factor, Guess.LINK_SPEED)
+    if unread:
         # A faster link doesn't shorten the setup.
         low_seconds = max(seconds / _UNREAD_LINK_FASTER, max(map(_setup_seconds, migrations)) / factor)
         return _Part(seconds, low_seconds, seconds * factor, Guess.LINK_SPEED)

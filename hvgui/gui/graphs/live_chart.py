@@ -54,6 +54,7 @@ _EDGE_LABELS = {
     Guess.ODX: ("with ODX", "without ODX"),
     Guess.FILE_SYSTEM: ("ReFS", "NTFS"),
     Guess.MIGRATION_SPEED: ("fast migration", "slow migration"),
+    Guess.OWN_RECORD: ("like other VMs", "like its last moves"),
     Guess.LINK_SPEED: ("fast link", "slow link"),
     Guess.FILE_SIZE: ("empty file", "full file"),
 }

@@ -57,7 +57,7 @@ class GuessLine(QWidget):
         is_local = time_range.guess is Guess.STORAGE_SPEED and time_range.san is None
         link_text = _LINKS.get(time_range.guess, "")
         can_be_narrowed = bool(link_text) and not is_local
-        doubt = time_range.doubt
+        doubt = "\n".join(time_range.doubts)
         if is_followed and can_be_narrowed:
             # A dialog would cut it off in the same row.
             doubt += "\n" + _how_to_narrow_while_following(time_range.guess)

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
@@ -104,8 +105,9 @@ def _duration_text(cluster: Cluster, forecast: Forecast) -> str:
         # Passes and losses would only describe the stand-in.
         return f"Will take {time_text}, with a blackout of {pause}."
     if not forecast.converges:
+        verb = "May not" if _is_link_unread(forecast) else "Won't"
         return (
-            f"Won't converge: {_passes_text(forecast.passes)}, then a blackout of {pause}. Will take "
+            f"{verb} converge: {_passes_text(forecast.passes)}, then a blackout of {pause}. Will take "
             f"{time_text}.{_clients_text(cluster, forecast)}"
         )
     parts = [f"blackout of {pause}"]
@@ -127,13 +129,19 @@ def _clients_text(cluster: Cluster, forecast: Forecast) -> str:
     if forecast.streams_stalled:
         text += f" The video stream will stall for about {format_seconds(forecast.stall_seconds)}."
     vms = [task.vm for task in forecast.tasks] or None
-    if forecast.connections_lost and not counts_clients(cluster, vms):
+    if forecast.connections_lost and _is_link_unread(forecast):
+        text += " Clients may lose their connections."
+    elif forecast.connections_lost and not counts_clients(cluster, vms):
         text += " Clients will lose their connections."
     elif forecast.connections_lost == 1:
         text += " 1 connection will be lost."
     elif forecast.connections_lost:
         text += f" {forecast.connections_lost} connections will be lost."
     return text
+
+
+def _is_link_unread(forecast: Forecast) -> bool:
+    return forecast.time_range is not None and forecast.time_range.guess is Guess.LINK_SPEED
 
 
 def _passes_text(passes: Span) -> str:

@@ -48,6 +48,7 @@ from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover_rules.order import hosts_anti_affined
 from hvgui.requests.findings.join import findings_against_targets
+from hvgui.requests.findings.unknowns import gaps_of_targets
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate, start_request
@@ -68,6 +69,8 @@ SITE_STARS = 1.0
 """Stars that the target of a migration loses if it isn't in the VM's site."""
 COVER_STARS = 1.0
 """Stars that a node loses if hosting the VM would cost some node its N-1 capacity."""
+HALF_READ_STARS = 1.0
+"""Maximum stars for a node that lacks a fact on which the move depends. One with a known fault has fewer."""
 MIN_STARS = 0.5
 """Minimum stars for a node that can host the VM."""
 
@@ -227,6 +230,7 @@ class HostRatings:
         self._placed: Counter[NodeId] = Counter()
         self._stopped_vm_bytes: Counter[NodeId] | None = None
         self._last_findings: tuple[VirtualMachine, dict[NodeId, HealthFinding]] | None = None
+        self._last_gaps: tuple[VirtualMachine, dict[NodeId, FactGap]] | None = None
 
     @cached_property
     def _n_minus_1(self) -> NMinus1Check:
@@ -237,6 +241,12 @@ class HostRatings:
         if self._last_findings is None or self._last_findings[0] is not vm:
             self._last_findings = (vm, findings_against_targets(self._cluster, vm))
         return self._last_findings[1]
+
+    def _gaps_against(self, vm: VirtualMachine) -> dict[NodeId, FactGap]:
+        """Return the same for the facts that weren't read."""
+        if self._last_gaps is None or self._last_gaps[0] is not vm:
+            self._last_gaps = (vm, gaps_of_targets(self._cluster, vm))
+        return self._last_gaps[1]
 
     @cached_property
     def _gap_by_node(self) -> dict[NodeId, FactGap]:
@@ -282,8 +292,8 @@ class HostRatings:
             yield target
 
     def _doubted_for(self, vm: VirtualMachine) -> set[NodeId]:
-        """Return the nodes whose room wasn't read, or that may refuse the VM on the real cluster."""
-        doubted = {*self._gap_by_node, *self._findings_against(vm)}
+        """Return the nodes that weren't read in full, or that may refuse the VM on the real cluster."""
+        doubted = {*self._gap_by_node, *self._gaps_against(vm), *self._findings_against(vm)}
         if nodes_without_spanning(self._cluster):
             doubted.update(node for node in self._cluster.nodes if any(numa_problems(self._cluster, vm, node)))
         for gap in possible_gaps(self._cluster, Topic.SWITCHES):
@@ -390,10 +400,12 @@ class HostRatings:
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
 
         # Reasons why the VM may not run well there at all. Each replaces the explanation, so the worst comes last.
-        for problem in problems:
-            if problem.code == NUMA:
-                stars = MIN_STARS
-                explanation = problem.message.removesuffix(".")
+        if gap := self._gaps_against(machine).get(node):
+            stars = min(stars, HALF_READ_STARS)
+            explanation = f"It isn't known whether it can host the VM, because {gap_clause(cluster, gap)}"
+        if numa := next((problem for problem in problems if problem.code == NUMA), None):
+            stars = MIN_STARS
+            explanation = numa.message.removesuffix(".")
         if finding := self._findings_against(machine).get(node):
             stars, explanation = MIN_STARS, finding.title
         if gap := self._gap_by_node.get(node):

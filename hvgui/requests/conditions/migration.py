@@ -256,6 +256,14 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
         codes=("azure-local-faults",),
         applies=_is_live_on_azure_local,
     ),
+    Condition(
+        "M25",
+        "No planned VM, group policy or driver makes the target refuse",
+        Handling.CANNOT_KNOW,
+        "Read its Hyper-V logs.",
+        codes=("target-refuses",),
+        applies=_is_real_and_live,
+    ),
 )
 
 MIGRATE: JobConditions[Migration] = JobConditions("Migrate", (LiveMigrate, QuickMigrate, MoveVm), _CONDITIONS)

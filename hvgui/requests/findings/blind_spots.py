@@ -106,6 +106,11 @@ def _microcode(_cluster: Cluster, _effect: Effect) -> Iterator[JobBlindSpot]:
     yield JobBlindSpot(("firmware",), "microcode", "Microcode and processor mitigations aren't read.")
 
 
+def _other_refusals(_cluster: Cluster, _effect: Effect) -> Iterator[JobBlindSpot]:
+    subject = "planned VMs, group policies and drivers"
+    yield JobBlindSpot(("target-refuses",), subject, "Only a try shows that.")
+
+
 def _azure_local_version(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     if any(node.installation.system.startswith("Azure") for node in _nodes(cluster, effect)):
         why = "Its version isn't read. On 24H2 before 12.2605, VMs that a local account made can fail."
@@ -198,6 +203,6 @@ _FINDERS: dict[RequestAction, tuple[_Finder, ...]] = {
         _guest_system,
     ),
     RequestAction.LIVE_MIGRATE: (_microcode, _workgroup),
-    RequestAction.LIVE_MIGRATE_TO: (_firewalls, _azure_local_version),
+    RequestAction.LIVE_MIGRATE_TO: (_firewalls, _other_refusals, _azure_local_version),
     RequestAction.WRITE: (_share_rights,),
 }

@@ -12,10 +12,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
-from hvgui.cluster.rules.effects import Effect
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.effects import Effect, moving
 from hvgui.cluster.rules.knowledge.gap_index import may_lack_facts
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_phrase, gap_remedy
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.needs import JobBlindSpot, Needs, UnreadFact
@@ -58,6 +60,21 @@ def unknown_warnings(
     warnings = (_warning(cluster, alike) for alike in by_cause.values())
     guessed_codes = {problem.refusal.code for problem in told if isinstance(problem, NotKnown)}
     return [warning for warning in warnings if warning.refusal_code not in guessed_codes]
+
+
+def gaps_of_targets(cluster: Cluster, vm: VirtualMachine) -> dict[NodeId, FactGap]:
+    """Return, for each half-read node, a fact whose absence leaves it unknown whether a VM can move there."""
+    if not may_lack_facts(cluster):
+        return {}
+    nodes = [node.id for node in cluster.nodes.values() if node.takes_vms]
+    needs = _all_needs(cluster, moving((vm,), (), nodes, is_live=True), ())
+    gaps: dict[NodeId, FactGap] = {}
+    for gap, _ in missing_facts(cluster, needs, is_deciding):
+        # What all nodes lack speaks against none of them.
+        if not set(nodes).issubset(gap.nodes):
+            for node in gap.nodes:
+                gaps.setdefault(node, replace(gap, nodes=(node,)))
+    return gaps
 
 
 def _all_needs(cluster: Cluster, effects: Iterable[Effect], own_needs: Iterable[Needs]) -> Iterator[Needs]:

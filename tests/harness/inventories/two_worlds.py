@@ -34,6 +34,7 @@ OTHER_STAND_INS: dict[str, float] = {
     "client_connections": 37,
     "node_memory_factor": 3,
     "node_cores_factor": 3,
+    "link_speed_factor": 4,
     "link_bytes_per_second": 25e9 / 8,
     "volume_bytes": 730 * GIB,
     "volume_used_bytes": 715 * GIB,

@@ -154,5 +154,6 @@ CASES = {
     "M23": MigrationCase("warned", "new MAC address", (of_vm(GuestSystem=LINUX),)),
     "M23 time": MigrationCase("warned", "The clock of ERP", (_NO_TIME,), "Turn on time synchronization"),
     "M24": MigrationCase("unknown", "12.2605", (of_host("OperatingSystem", Caption="Microsoft Azure Stack HCI"),)),
+    "M25": MigrationCase("unknown", "Only a try shows that", ()),
 }
 """Each name begins with the condition's key."""

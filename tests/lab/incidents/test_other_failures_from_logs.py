@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from msgspec.structs import replace
 
@@ -333,6 +335,17 @@ def test_crashes_without_a_restart_between_them_are_all_counted() -> None:
         logs.vm(25 * crash, "A", 18590, "ERP", "0")
     (loop,) = series_of(logs.told().incidents)
     assert loop.title() == "The guest of ERP crashed 50 times"
+
+
+@pytest.mark.parametrize("apart_seconds", [25, 60, 300])
+@pytest.mark.parametrize("crashes", [3, 4, 34])
+def test_crash_loop_has_one_count_and_one_last_time(crashes: int, apart_seconds: int) -> None:
+    logs = WrittenLogs()
+    for crash in range(1, crashes + 1):
+        logs.vm(1000 + apart_seconds * crash, "A", 18560, "ERP")
+    (loop,) = series_of(logs.told().incidents)
+    numbers = [int(number) for number in re.findall(r"\d+", loop.sentence(second))]
+    assert sorted(numbers) == [crashes, 1000 + apart_seconds, 1000 + apart_seconds * crashes]
 
 
 @pytest.mark.parametrize("apart_seconds", [0, 1, 25])

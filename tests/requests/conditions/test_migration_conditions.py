@@ -29,7 +29,7 @@ from less_knowledge import FAILURES
 from migration_cases import ASH, CASES, ELM, ERP, MIGRATION, NO_SPANNING, OAK, Change, of_host, of_vm
 from realistic_inventory import realistic_inventory
 
-NEVER_KNOWN = {"M3", "M17", "M22"}
+NEVER_KNOWN = {"M3", "M17", "M22", "M25"}
 NOT_IN_INVENTORY = {"M7", "M8"}
 """It has neither the links of the adapters nor each node's access to the volumes."""
 
@@ -51,7 +51,7 @@ def changed(folder: Path, *changes: Change) -> Cluster:
 
 def test_every_condition_has_a_case() -> None:
     keys = [condition.key for condition in MIGRATE.conditions]
-    assert keys == [f"M{number}" for number in range(1, 25)]
+    assert keys == [f"M{number}" for number in range(1, 26)]
     assert set(keys) <= CASES.keys()
 
 

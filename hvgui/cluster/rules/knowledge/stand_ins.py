@@ -29,7 +29,10 @@ class StandIns:
     """Times the memory of another node, or else of the smallest server that holds its VMs."""
     node_cores_factor: int = 1
     """Times the cores of another node, or else of a usual server."""
+    link_speed_factor: int = 1
+    """Times the usual speed of the links that were read on the same network."""
     link_bytes_per_second: float = GIGABIT
+    """For a network on which none was read."""
 
     # Of storage
     volume_bytes: int = TIB

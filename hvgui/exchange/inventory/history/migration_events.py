@@ -101,4 +101,7 @@ def _blackout_seconds(end: _Event, at_most: float) -> float | None:
     if end.number not in _WITH_BLACKOUT or len(end.properties) < 2:
         return None
     seconds = as_number(end.properties[1].replace(",", "."))
-    return seconds if seconds is not None and 0 <= seconds <= at_most else None
+    if seconds is None or not 0 <= seconds <= _LONGEST_SECONDS:
+        return None
+    # The duration rests on the clocks of two nodes, so it's no reason to doubt a long blackout.
+    return min(seconds, at_most)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ipaddress
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from statistics import median_low
 
 from msgspec.structs import replace
 
@@ -208,8 +209,9 @@ class InventoryNetworks:
                 for network in self.records
             ]
         links: dict[tuple[NodeId, NetworkId], Link] = {}
+        assumed_speeds = self._usual_speeds(interfaces)
         for interface in interfaces:
-            link = self._link(interface)
+            link = self._link(interface, assumed_speeds)
             if link is None:
                 continue
             first = links.setdefault(link.key, link)
@@ -220,7 +222,19 @@ class InventoryNetworks:
                 self._findings.note(interface.where, text)
         return list(links.values())
 
-    def _link(self, interface: PsObject) -> Link | None:
+    def _usual_speeds(self, interfaces: list[PsObject]) -> dict[NetworkId, float]:
+        """Return what an unread link is assumed to have, for the networks on which others were read."""
+        speeds: dict[NetworkId, list[float]] = {}
+        for interface in interfaces:
+            node = self._nodes.find(interface.text("Node"))
+            network = self._ids.get(interface.text("Network").lower())
+            if node is None or network is None:
+                continue
+            if speed := _speed(self._adapters.get((node, interface.text("Address")))):
+                speeds.setdefault(network, []).append(speed)
+        return {network: StandIns.link_speed_factor * median_low(read) for network, read in speeds.items()}
+
+    def _link(self, interface: PsObject, assumed_speeds: Mapping[NetworkId, float]) -> Link | None:
         node = self._nodes.find(interface.text("Node"))
         network = self._ids.get(interface.text("Network").lower())
         name = interface.text("Name") or interface.where
@@ -242,7 +256,7 @@ class InventoryNetworks:
         link = Link(
             node,
             network,
-            speed or StandIns.link_bytes_per_second,
+            speed or assumed_speeds.get(network, StandIns.link_bytes_per_second),
             up=up is not False and network not in self._down,
             adapter=connection_name or interface.text("Adapter") or name,
             address=address,

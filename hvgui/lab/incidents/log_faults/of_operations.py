@@ -93,12 +93,15 @@ def failed_logons(search: FaultSearch, migrated_ns: dict[VmId, int]) -> Iterator
 
 
 def last_migrations_ns(search: FaultSearch, zero_ms: int) -> dict[VmId, int]:
-    """Return when each VM last completed a live migration, on the clock of the account."""
-    ends_ns = {}
+    """Return when each VM began its last complete live migration, on the clock of the account.
+
+    One that began before an error doesn't show that its cause is gone, however long it took.
+    """
+    starts_ns = {}
     for migration in search.cluster.past_migrations.migrations:
         began_seconds = datetime.fromisoformat(migration.began).timestamp() - zero_ms / 1000
-        ends_ns[migration.vm] = nanoseconds(began_seconds + migration.seconds)
-    return ends_ns
+        starts_ns[migration.vm] = nanoseconds(began_seconds)
+    return starts_ns
 
 
 def _with_symptom(search: FaultSearch, symptom: Symptom) -> list[IncidentAccount]:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
-from hvgui.cluster.results.incident_text import incident_sentence
+from hvgui.cluster.results.incident_series import IncidentSeries, series_of
 from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, WEEK_NS
 from hvgui.exchange.reports.incident_clock import IncidentClock
@@ -49,8 +50,13 @@ class FaultSearch:
         return {fault.name for fault in self.cluster.gaps.faults if fault.kind in kinds}
 
     def sentence(self, incident: IncidentAccount) -> str:
-        """Return an incident in the words of What happened."""
-        return incident_sentence(incident, self.clock.dated)
+        """Return an incident in the words of What happened, which counts its repeats."""
+        series = self._series_by_key.get(incident.key) or IncidentSeries((incident,))
+        return series.sentence(self.clock.dated)
+
+    @cached_property
+    def _series_by_key(self) -> dict[str, IncidentSeries]:
+        return {incident.key: series for series in series_of(self.failures) for incident in series.incidents}
 
 
 def events_of(incident: IncidentAccount) -> Iterator[LoggedEvent]:

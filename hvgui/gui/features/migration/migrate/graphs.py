@@ -314,7 +314,7 @@ def _with_range(step: ListedStep, time_range: TimeRange | None) -> ListedStep:
     """Steps of less than a second don't wait for the storage."""
     if time_range is None or step.seconds is None or step.seconds < 1:
         return step
-    text = format_time_range(*time_range.stretched(step.seconds))
+    text = format_time_range(*time_range.of_step(step.seconds))
     return replace(step, range_text=marked(text, time_range.is_assumed))
 
 

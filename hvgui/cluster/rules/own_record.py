@@ -1,0 +1,130 @@
+"""What a VM's own last live migrations add to its forecast.
+
+The calibration ignores the few migrations that went badly, so that they don't bend the forecasts of other VMs. For the
+VM that had them, they are the best evidence. They only ever widen a range: a good record proves nothing about today.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from datetime import datetime
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.past_migrations import PastMigration, PastMigrations
+from hvgui.cluster.records.tasks import Guess
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_seconds
+
+_RECENT_MOVES = 2
+"""A patch night moves a VM away and back."""
+_RECENT_DAYS = 92
+"""Some clusters are only patched once a quarter."""
+_CLEARLY_WORSE = 1.5
+"""The model is within this factor of all published live migrations."""
+_NOISE_SECONDS = 10.0
+"""A short migration is often late by this much. An estimate."""
+
+
+class ForecastMove(NamedTuple):
+    """The times that the simulation or the planner gives to one live migration."""
+
+    vm: VmId
+    seconds: float
+    blackout_seconds: float
+
+
+class _WorseRecord(NamedTuple):
+    """Where the last moves of one VM were worse than its forecast. 0: they weren't."""
+
+    blackout_seconds: float
+    added_seconds: float
+    sentence: str
+
+
+def with_own_records(
+    cluster: Cluster, moves: Iterable[ForecastMove], seconds: float, time_range: TimeRange | None
+) -> TimeRange | None:
+    """Return the range of a job that takes `seconds`, widened by the VMs whose last moves were clearly worse."""
+    recent = _recent_moves(cluster)
+    records = (_worse_record(cluster, move, recent[move.vm]) for move in moves if move.vm in recent)
+    worse = [record for record in records if record is not None]
+    if not worse:
+        return time_range
+    if time_range is None:
+        time_range = TimeRange(seconds, seconds, seconds, Guess.OWN_RECORD)
+    worst = max(worse)
+    added_seconds = sum(record.added_seconds for record in worse)
+    return replace(
+        time_range,
+        high_seconds=time_range.high_seconds + added_seconds,
+        record=worst.sentence,
+        record_seconds=added_seconds,
+        record_blackout_seconds=worst.blackout_seconds,
+    )
+
+
+def _recent_moves(cluster: Cluster) -> dict[VmId, list[PastMigration]]:
+    """Return the last moves of each VM, oldest first. The result is cached, because plans ask for every VM."""
+    known: tuple[PastMigrations, dict[VmId, list[PastMigration]]] | None = cluster.remembered.get(_recent_moves)
+    if known is not None and known[0] is cluster.past_migrations:
+        return known[1]
+    today = cluster.calendar.first_day
+    by_vm: dict[VmId, list[PastMigration]] = {}
+    for past in cluster.past_migrations.migrations:
+        day = datetime.fromisoformat(past.began).date()
+        if today is None or (today - day).days <= _RECENT_DAYS:
+            moves = [*by_vm.get(past.vm, ()), past]
+            by_vm[past.vm] = moves[-_RECENT_MOVES:]
+    cluster.remembered[_recent_moves] = cluster.past_migrations, by_vm
+    return by_vm
+
+
+def _worse_record(cluster: Cluster, move: ForecastMove, recent: Sequence[PastMigration]) -> _WorseRecord | None:
+    bad = [past for past in recent if _was_slow(past, move) or _had_long_blackout(past, move)]
+    if not bad or move.vm not in cluster.vms:
+        return None
+    slow_seconds = [past.seconds for past in bad if _was_slow(past, move)]
+    blackouts = [past.blackout_seconds or 0.0 for past in bad if _had_long_blackout(past, move)]
+    blackout_seconds = max(blackouts, default=0.0)
+    # A blackout is a part of the duration, even of one that was usual.
+    longest_seconds = max(move.seconds, blackout_seconds, *slow_seconds)
+    subject = _subject(cluster.vms[move.vm].name, bad, recent)
+    sentence = f"{subject} took {_times_text([past.seconds for past in bad])}"
+    if blackouts:
+        sentence += f", with a blackout of {_times_text(blackouts)}"
+    return _WorseRecord(blackout_seconds, longest_seconds - move.seconds, f"{sentence}.")
+
+
+def _was_slow(past: PastMigration, move: ForecastMove) -> bool:
+    # What a slower link or the company of other migrations explains isn't the VM's own.
+    explained_seconds = past.forecast_seconds or move.seconds * past.at_once
+    is_unexplained = past.seconds > _CLEARLY_WORSE * explained_seconds
+    return is_unexplained and past.seconds > move.seconds + _NOISE_SECONDS
+
+
+def _had_long_blackout(past: PastMigration, move: ForecastMove) -> bool:
+    if past.blackout_seconds is None or not is_long_blackout(past.blackout_seconds):
+        return False
+    if not is_long_blackout(move.blackout_seconds):
+        return True
+    return past.blackout_seconds > _CLEARLY_WORSE * move.blackout_seconds
+
+
+def _subject(name: str, bad: Sequence[PastMigration], recent: Sequence[PastMigration]) -> str:
+    if len(bad) == _RECENT_MOVES:
+        return f"{name}'s last two moves"
+    if bad[0] is recent[-1]:
+        return f"{name}'s last move"
+    return f"One of {name}'s last two moves"
+
+
+def _times_text(seconds: Sequence[float]) -> str:
+    longest = format_seconds(max(seconds))
+    if format_seconds(min(seconds)) == longest:
+        return longest
+    return f"up to {longest}"
