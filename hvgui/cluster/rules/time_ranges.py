@@ -290,7 +290,7 @@ def _range_of_guesses(cluster: Cluster, ended: Sequence[Task], seconds: float) -
     # The parts may have run side by side, so their savings don't always add up.
     saved_seconds = sum(part.seconds - part.low_seconds for part in parts)
     low_seconds = min(seconds, max(seconds - saved_seconds, *(part.low_seconds for part in parts)))
-    is_assumed = any(copies_stand_in(cluster, task) for task in ended)
+    is_assumed = any(copies_stand_in(cluster, task) or _compresses_on_stand_in(cluster, task) for task in ended)
     if not is_assumed and high_seconds - low_seconds <= max(_SAME_SHARE * seconds, _SAME_SECONDS):
         return None
     guess = max(parts, key=lambda part: part.high_seconds - part.low_seconds).guess
@@ -316,6 +316,14 @@ def copies_stand_in(cluster: Cluster, task: Task) -> bool:
         has_unread_file = source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess
         return has_unread_file and source_of(cluster, Input.DISK_SIZES, vm).is_stand_in
     return task.kind in _COPY_MEMORY and source_of(cluster, Input.VM_MEMORY, vm).is_stand_in
+
+
+def _compresses_on_stand_in(cluster: Cluster, task: Task) -> bool:
+    """Return whether the lab has made up the processors that limit a live migration on a fast link."""
+    if task.kind is not TaskKind.LIVE_MIGRATION or transport_of(cluster) is not Transport.COMPRESSION:
+        return False
+    source = cluster.nodes.get(task.source)
+    return source is not None and source_of(cluster, Input.NODE_PROCESSORS, source).is_stand_in
 
 
 def range_of_task(cluster: Cluster, task: Task) -> TimeRange | None:

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.file_status import path_exists
@@ -96,7 +98,10 @@ def _effect_on_clients(runbook: Runbook) -> str:
     if not clients and not lost:
         return "Clients aren't interrupted"
     forecasts = [step.forecast for step in runbook.steps]
-    longest = max(forecasts, key=lambda forecast: forecast.max_interruption_seconds).interruption or "0 s"
+    worst = max(forecasts, key=lambda forecast: forecast.max_interruption_seconds)
+    # A step that rests on a stand-in may really be the worst.
+    is_assumed = any(forecast.is_assumed and forecast.interruption_seconds for forecast in forecasts)
+    longest = replace(worst, is_assumed=is_assumed).interruption or "0 s"
     if not is_counted:
         return f"Blackouts make clients wait, for up to {longest}; {'some' if lost else 'no'} connections are lost"
     return f"Blackouts make {clients:,} connections wait, for up to {longest}; {lost:,} of them are lost"
