@@ -317,10 +317,13 @@ class BadState(enum.Enum):
     ROLE_LOCKED = "role locked"
     START_FAILED = "start failed"
     MERGE_FAILED = "merge failed"
+    CHECKPOINT_ERRORS = "checkpoint errors"
     FAILURE_NOT_OVER = "failure not over"
     UNPLACED_ERRORS = "unplaced errors"
     LOGGED_NOTES = "logged notes"
     """Warnings in Windows' logs, and errors that are more than a day old."""
+    NAMED_ERROR = "named error"
+    """An error of the last three kinds, noted for the object that it names. It has no finding of its own."""
 
     @property
     def finding_kind(self) -> str:
@@ -339,6 +342,7 @@ _FINDING_KINDS = {
     BadState.POOL: "pool-state",
     BadState.VIRTUAL_DISK: "virtual-disk-state",
     BadState.REPAIR: "repair-failed",
+    BadState.NAMED_ERROR: "unplaced-errors",
 }
 PATH_STATES = (
     BadState.SAN_PATHS_LOST,

@@ -468,8 +468,9 @@ def _problem_line(problem: IncidentAccount) -> str:
 
 
 def _end_of_problem(problem: IncidentAccount) -> str:
-    if problem.parts[0].symptom is Symptom.MIGRATION_FAILED:
-        return ""
+    part = problem.parts[0]
+    if part.symptom is Symptom.MIGRATION_FAILED:
+        return "" if part.error_code or part.reason else "Its cause wasn't read"
     if problem.known_end_ns is None:
         return "No event shows that it's over"
     return f"It was over after {duration_text(in_seconds(problem.known_end_ns - problem.began_ns))}"

@@ -6,6 +6,7 @@ import enum
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
@@ -21,6 +22,7 @@ from hvgui.requests.conditions.move_storage import MOVE_STORAGE
 from hvgui.requests.conditions.new_vm import NEW_VM
 from hvgui.requests.core.problems import NOT_KNOWN, NOT_READ, Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
+from hvgui.requests.findings.blind_spots import LOGGED_ERROR
 from hvgui.requests.findings.join import finding_behind
 from hvgui.requests.findings.unknowns import unknown_reasons
 from hvgui.requests.health.report import HealthReport
@@ -60,6 +62,7 @@ _HEADINGS = {
 }
 _MIN_SHARING_A_REASON = 3
 """If this many conditions are unknown for the same reason, it is stated once, as their heading."""
+_MAX_OTHER_ERRORS = 3
 _PRODUCT_NAMES = ("Azure", "Hyper-V", "Windows")
 """Words that keep their capital letter in the middle of a sentence."""
 _OTHERS_NOT_REACHED = "The other conditions are listed once nothing refuses the job."
@@ -102,7 +105,18 @@ def check_conditions(cluster: Cluster, request: Request, problems: Sequence[Prob
             checked.append(CheckedCondition(condition, ConditionState.NOT_REACHED))
         else:
             checked.append(_without_own_problem(condition, reasons))
-    return [*checked, *_other_problems(request, problems)]
+    return [*checked, *_other_problems(request, problems), *_other_errors(checked, reasons)]
+
+
+def _other_errors(
+    checked: Sequence[CheckedCondition], reasons: Sequence[tuple[frozenset[str], str]]
+) -> Iterator[CheckedCondition]:
+    """Yield the logged errors that name an object of the request, and that no row quotes yet."""
+    quoted = {row.why for row in checked}
+    quotes = dict.fromkeys(why for codes, why in reasons if LOGGED_ERROR in codes and why not in quoted)
+    for quote in islice(quotes, _MAX_OTHER_ERRORS):
+        error: Condition[Any] = Condition(quote, "This error matters", Handling.CANNOT_KNOW, "")
+        yield CheckedCondition(error, ConditionState.UNKNOWN, quote)
 
 
 def _other_problems(request: Request, problems: Sequence[Problem]) -> Iterator[CheckedCondition]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.core.problems import FILLS_VOLUME
+from hvgui.requests.findings.blind_spots import LOGGED_ERROR
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
 CHECKPOINT: JobConditions[TakeSnapshot] = JobConditions(
@@ -66,14 +67,21 @@ CHECKPOINT: JobConditions[TakeSnapshot] = JobConditions(
             "No earlier checkpoint has left a fault",
             Handling.WARNS,
             "Follow the advice in Health.",
-            codes=("checkpoint-failed", "merge-failed", "chain-broken", "leftover-files"),
+            codes=(
+                "checkpoint-failed",
+                "checkpoint-errors",
+                "merge-failed",
+                "chain-broken",
+                "leftover-files",
+                LOGGED_ERROR,
+            ),
         ),
         Condition(
             "C7",
             "Its storage shows no fault",
             Handling.WARNS,
             "Follow the advice in Health.",
-            codes=("volume-paused", "left-paused", "storage", "file-system-errors"),
+            codes=("volume-paused", "left-paused", "storage", "storage-errors", "file-system-errors"),
         ),
         Condition(
             "C8",

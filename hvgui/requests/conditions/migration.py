@@ -8,6 +8,7 @@ from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.requests.conditions import migration_fixes as fixes
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.conditions.migration_fixes import Migration
+from hvgui.requests.findings.blind_spots import LOGGED_ERROR
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
@@ -203,7 +204,15 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
         "Clocks, the cluster's names and recent events show no fault",
         Handling.WARNS,
         "Follow the advice in Health.",
-        codes=("clock", "name-sign-in", "migration-failed", "vm-rights"),
+        codes=(
+            "clock",
+            "name-sign-in",
+            "migration-failed",
+            "vm-rights",
+            "node-removed",
+            "storage-errors",
+            LOGGED_ERROR,
+        ),
         applies=_is_real_and_live,
     ),
     Condition(

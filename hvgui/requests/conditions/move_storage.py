@@ -66,6 +66,7 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
                 "volume-paused",
                 "left-paused",
                 "storage",
+                "storage-errors",
                 "file-system-errors",
             ),
         ),

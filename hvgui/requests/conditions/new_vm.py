@@ -75,6 +75,7 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
                 "volume-paused",
                 "left-paused",
                 "storage",
+                "storage-errors",
                 "file-system-errors",
             ),
             applies=_has_disk,

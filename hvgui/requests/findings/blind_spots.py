@@ -4,23 +4,29 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import OptionalSetting, RecordFact
+from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.records.gaps import BadState, OptionalSetting, RecordFact, ReportedFault
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
+from hvgui.cluster.rules.reported_faults import faults_of
 from hvgui.cluster.rules.versions import release_of
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.equipment import MAY_NOT_RESUME, RESUMING_VERSION
 from hvgui.requests.core.needs import JobBlindSpot
 
 SHARE_RIGHTS = "rights on file shares"
+LOGGED_ERROR = "logged-error"
+"""The code of an error in Windows' logs that names an object of a job, and whose meaning for it isn't known."""
 
 _RESERVE_ERROR = 0.1
 """The share of its memory that a host may keep beyond the assumed reserve. An estimate."""
 
+_Object = tuple[VmId | None, str, str]
+"""A VM, the name of a volume, or that of a node."""
 _Finder = Callable[[Cluster, Effect], Iterator[JobBlindSpot]]
 
 
@@ -28,6 +34,25 @@ def blind_spots_of(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     """Yield the blind spots of an effect on an imported cluster."""
     for finder in _FINDERS.get(effect.action, ()):
         yield from finder(cluster, effect)
+    yield from logged_errors_of(cluster, effect)
+
+
+def logged_errors_of(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
+    """Yield the errors that name the VMs, the volumes or the nodes of an effect."""
+    errors = _errors_by_object(cluster)
+    if not errors:
+        return
+    objects: list[_Object] = [(vm.id, "", "") for vm in effect.vms]
+    objects += ((None, volume.name, "") for volume in cluster.volumes.values() if effect.uses_volume(volume.id))
+    objects += ((None, "", node.name) for node in _nodes(cluster, effect))
+    for key in objects:
+        if key in errors:
+            yield JobBlindSpot((LOGGED_ERROR,), "errors in Windows' logs", errors[key].state)
+
+
+@remembered
+def _errors_by_object(cluster: Cluster) -> dict[_Object, ReportedFault]:
+    return {(fault.vm, fault.part, fault.name): fault for fault in faults_of(cluster, BadState.NAMED_ERROR)}
 
 
 def _nodes(cluster: Cluster, effect: Effect) -> list[Node]:

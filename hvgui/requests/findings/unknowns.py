@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.effects import Effect, moving
+from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.knowledge.gap_index import may_lack_facts
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_phrase, gap_remedy
 from hvgui.cluster.rules.vm_hardware import is_imported
@@ -24,7 +24,7 @@ from hvgui.requests.core.needs import JobBlindSpot, Needs, UnreadFact
 from hvgui.requests.core.problems import NOT_READ, Problem, Severity, capitalized
 from hvgui.requests.core.request import Request, node_names
 from hvgui.requests.findings.action_needs import needs_of
-from hvgui.requests.findings.blind_spots import blind_spots_of
+from hvgui.requests.findings.blind_spots import blind_spots_of, logged_errors_of
 from hvgui.requests.findings.missing_facts import MissingFact, is_deciding, missing_facts
 from hvgui.requests.findings.own_facts import needs_of_request
 
@@ -143,7 +143,8 @@ def not_checked_of(
     """Return `not_checked` for effects. All that the inventory lacks is one entry, the last."""
     if not is_imported(cluster):
         return ()
-    spots = [*own_spots, *_spots_of(cluster, effects)]
+    own_needs = tuple(own_needs)
+    spots = [*own_spots, *_spots_of(cluster, effects, own_needs)]
     missing = missing_facts(cluster, _all_needs(cluster, effects, own_needs), lambda gap: not is_deciding(gap))
     phrases = [spot.subject for spot in spots if not spot.is_unread]
     if unread := _unread_phrase(cluster, [fact.gap for fact in missing], spots):
@@ -167,11 +168,14 @@ def not_checked_line(phrases: Sequence[str]) -> str:
     return f"Not checked: {'; '.join(phrases)}." if phrases else ""
 
 
-def _spots_of(cluster: Cluster, effects: Sequence[Effect]) -> Iterator[JobBlindSpot]:
+def _spots_of(cluster: Cluster, effects: Sequence[Effect], own_needs: Sequence[Needs]) -> Iterator[JobBlindSpot]:
     if not is_imported(cluster):
         return
     for effect in effects:
         yield from blind_spots_of(cluster, effect)
+    # A request can be about a VM that none of its effects has, such as one that gets a disk.
+    for needs in own_needs:
+        yield from logged_errors_of(cluster, Effect(RequestAction.CONFIGURE, needs.vms))
 
 
 # For the list of a job's conditions
@@ -180,14 +184,13 @@ def _spots_of(cluster: Cluster, effects: Sequence[Effect]) -> Iterator[JobBlindS
 def unknown_reasons(cluster: Cluster, request: Request) -> list[tuple[frozenset[str], str]]:
     """Return why checks of an accepted request couldn't run, as sentences with the codes of their problems."""
     effects = tuple(request.effects(cluster))
-    missing = missing_facts(
-        cluster, _all_needs(cluster, effects, needs_of_request(cluster, request)), lambda _gap: True
-    )
+    own_needs = tuple(needs_of_request(cluster, request))
+    missing = missing_facts(cluster, _all_needs(cluster, effects, own_needs), lambda _gap: True)
     missing.sort(key=lambda fact: not is_deciding(fact.gap))
     # For files on a share, the rights are the open question, and not a SAN that nobody asked about.
     last = [fact for fact in missing if fact.gap.topic in _OF_SANS and not is_deciding(fact.gap)]
     reasons = [(fact.codes, _sentence(cluster, fact.gap)) for fact in missing if fact not in last]
-    spots = (*request.blind_spots(cluster), *_spots_of(cluster, effects))
+    spots = (*request.blind_spots(cluster), *_spots_of(cluster, effects, own_needs))
     reasons += ((frozenset(spot.codes), spot.why) for spot in spots)
     return reasons + [(fact.codes, _sentence(cluster, fact.gap)) for fact in last]
 

@@ -144,6 +144,7 @@ WARNINGS: list[tuple[str, str, Change]] = [
     ("system-drive-full", "HV1 has only 3 GB", setting("hosts.0.SystemVolume", FreeSpace=3 * GIB)),
     ("firmware", "HV1 has", setting("hosts.0.Bios", SMBIOSBIOSVersion="2.4")),
     ("vm-rights", "HV1", logged(21024, Code="80070569", VmId=KESSEL)),
+    ("node-removed", "HV2 dropped out", in_last_hour(*_CLUSTER_LOG, 1135, "HV2")),
     ("node-removed", "dropped out", both(logged(1135), logged(1135, node=1))),
     ("name-sign-in", "PLANT", setting("networkNames.0", StatusKerberos=1326, StatusDNS=9005)),
     ("name-not-in-dns", "PLANT", setting("networkNames.0", StatusDNS=9005)),
@@ -185,6 +186,7 @@ WARNINGS: list[tuple[str, str, Change]] = [
     ("strict-heartbeats", "only 5 s", setting("cluster", SameSubnetThreshold=5)),
     ("start-failed", "Kessel failed", FAILED_START),
     ("merge-failed", "Kessel", in_last_hour(*_VMMS_LOG, 19100, "Kessel", KESSEL)),
+    ("checkpoint-errors", "Kessel", in_last_hour(*_VMMS_LOG, 18012, "Kessel", KESSEL)),
     ("failure-not-over", "may not be over", in_last_hour(*_CLUSTER_LOG, 5121, "Lager", "Cluster Disk 2")),
     ("unplaced-errors", "1 error", in_last_hour(*_CLUSTER_LOG, 9999)),
 ]

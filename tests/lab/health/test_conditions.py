@@ -258,7 +258,7 @@ def test_every_bad_state_has_a_finding(folder: Path) -> None:
     cluster = Cluster(replace(cluster.record(), node_drives=(), gaps=FactGaps(faults=tuple(faults), is_recorded=True)))
     assert len(
         {finding.kind for finding in findings(cluster) if finding.key not in keys_anyway(folder, has_pool=False)}
-    ) >= len(BadState)
+    ) >= len({kind.finding_kind for kind in BadState})
 
 
 @pytest.mark.quick_cases("SAN paths-change")

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.records.gaps import BadState, Question, Topic
+from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.check import (
     MOVES,
     USE_OF_FILES,
+    FaultRule,
     HealthCheck,
+    logged_lines,
 )
 
 CHECKS = (
@@ -19,6 +23,23 @@ CHECKS = (
         code="damaged-chain",
         doubt="a checkpoint of {names} failed halfway",
         remark="In the last 30 days. Health then doesn't offer to merge the files, and balancing doesn't move the VM.",
+    ),
+    HealthCheck(
+        "Recent failed checkpoints",
+        (
+            FaultRule(
+                BadState.CHECKPOINT_ERRORS,
+                "The last checkpoint of {who} has failed",
+                "None is known to have succeeded since. The next one can fail too, and so can a backup.",
+                "Read what Windows says under What happened in Cluster Events.",
+                Urgency.SOON,
+                details=logged_lines,
+            ),
+        ),
+        (Topic.RECENT_ERRORS,),
+        endangers=(RequestAction.CHECKPOINT,),
+        code="real-fault",
+        remark="In the last week, unless one or a backup has succeeded since",
     ),
     HealthCheck(
         "Broken disk chain",

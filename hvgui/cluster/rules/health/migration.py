@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault, Topic
 from hvgui.cluster.results.severity import HealthSeverity, Urgency, critical_if
@@ -20,6 +22,14 @@ from hvgui.cluster.rules.health.check import (
 )
 from hvgui.cluster.rules.reported_faults import faults_of
 from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.values.windows_errors import error_sentence
+
+
+def _cause_of_failure(faults: Sequence[ReportedFault]) -> str:
+    code, *other_codes = {fault.amount for fault in faults}
+    if other_codes:
+        return "Their error codes differ."
+    return error_sentence(code) if code else "The code of its cause wasn't read."
 
 
 def _uses_its_switch(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
@@ -156,9 +166,10 @@ CHECKS = (
             FaultRule(
                 BadState.MIGRATION_FAILED,
                 "The last live migration of {who} has failed",
-                "The next drain can fail in the same way.",
+                "{value} The next one can fail in the same way.",
                 "Find the cause under What happened in Cluster Events, and test with Compare-VM.",
                 Urgency.IN_MAINTENANCE,
+                value=_cause_of_failure,
                 details=logged_lines,
             ),
         ),

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.health.check import (
     always,
     logged_lines,
 )
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
 
 _EXHAUSTED_BYTES = GIB
@@ -44,6 +45,13 @@ def _severity_of_stopped(_: Cluster, fault: ReportedFault) -> HealthSeverity:
 
 def _severity_of_startup_type(_: Cluster, fault: ReportedFault) -> HealthSeverity:
     return critical_if(fault.part.lower() == _HYPER_V and fault.state.lower() == "disabled")
+
+
+def _title_of_lost_nodes(faults: Sequence[ReportedFault]) -> str:
+    """A fault without the account of a failure only names a node that saw one."""
+    if lost := [fault.name for fault in faults if fault.state]:
+        return f"{list_names(lost)} dropped out of the cluster recently"
+    return f"A node dropped out of the cluster recently, as {list_names([fault.name for fault in faults])} logged"
 
 
 CHECKS = (
@@ -270,7 +278,7 @@ CHECKS = (
         ),
         (Topic.RECENT_ERRORS,),
         changes=MOVES,
-        endangers=START_OR_ARRIVE,
+        endangers=(*START_OR_ARRIVE, RequestAction.LIVE_MIGRATE),
         code="real-fault",
         doubt="VMs were denied a logon right on {names}",
         listed_as="recent errors",
@@ -347,14 +355,19 @@ CHECKS = (
         (
             FaultRule(
                 BadState.NODE_REMOVED,
-                "A node dropped out of the cluster recently",
-                "{who} logged event 1135 in the week before the reading. If that repeats, the node is quarantined.",
-                "Find the node in Cluster Events or in the event, and check why it restarted or missed its heartbeats.",
+                "{value}",
+                "That was in the week before the reading. If it repeats, its VMs stop and the node is quarantined.",
+                "Look for event 1135 in Cluster Events, and check why the node restarted or missed its heartbeats.",
                 Urgency.SOON,
+                value=_title_of_lost_nodes,
+                # `amount` counts the VMs that have moved there since.
+                is_harmless=lambda fault: not fault.state or fault.amount > 0,
             ),
         ),
         (Topic.RECENT_ERRORS,),
-        remark="In the last week",
+        endangers=(RequestAction.MOVE_TO,),
+        code="real-fault",
+        remark="In the last week. Moves there warn until one has succeeded.",
     ),
     HealthCheck(
         "Other failures and errors in Windows' logs",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
 from hvgui.cluster.results.severity import Urgency, critical_if
-from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.check import (
     DRAINS,
     MOVES,
@@ -13,12 +13,25 @@ from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
     HealthCheck,
+    is_on_its_node,
     logged_lines,
     node_of,
     volume_of,
 )
 
 _CHECK_PATHS = "Check the cables, switches and adapters between {who} and the SAN, and its MPIO settings."
+_WORK_ON_FILES = (RequestAction.CHECKPOINT, RequestAction.REWRITE, RequestAction.COPY, RequestAction.WRITE)
+
+
+def _meets_stalled_storage(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
+    if effect.action is RequestAction.MOVE_TO and fault.amount > 0:
+        return False  # So many VMs have moved there since.
+    if effect.action not in _WORK_ON_FILES:
+        return is_on_its_node(cluster, fault, effect)
+    if volume := volume_of(cluster, fault):
+        return effect.uses_volume(volume.id)
+    nodes = effect.nodes or [vm.owner for vm in effect.vms]
+    return any(cluster.nodes[node].name == fault.name for node in nodes)
 
 
 def leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
@@ -225,11 +238,12 @@ CHECKS = (
                 "That was in the week before the reading. A backup or a drain can cause it again, and pause VMs.",
                 "Look for the events 5120, 5142, 129 and 153 in the System log, and check the paths and drivers.",
                 Urgency.SOON,
+                concerns=_meets_stalled_storage,
             ),
         ),
         (Topic.RECENT_ERRORS,),
         validate="storage.paths",
-        endangers=(RequestAction.DRAIN,),
+        endangers=(RequestAction.DRAIN, RequestAction.MOVE_TO, *_WORK_ON_FILES),
         remark="In the last week. Retries count from 10 on.",
     ),
     HealthCheck(

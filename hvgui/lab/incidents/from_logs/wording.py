@@ -133,9 +133,16 @@ def error_code(event: AnyEvent) -> int:
     codes: list[int] = []
     if sign is Sign.RESOURCE_FAILED:
         codes += map(_whole_code, event.fields[_FIRST_CODE_OF_RESOURCE:])
-    for field in event.fields:
-        for hexadecimal, decimal in _RESULT_IN_TEXT.findall(field):
-            codes.append(_whole_code(decimal or f"0x{hexadecimal}"))
+    return _best_code([*codes, *map(code_in_text, event.fields)])
+
+
+def code_in_text(text: str) -> int:
+    """Return the error code in a text, or 0."""
+    matches = _RESULT_IN_TEXT.findall(text)
+    return _best_code([_whole_code(decimal or f"0x{hexadecimal}") for hexadecimal, decimal in matches])
+
+
+def _best_code(codes: Iterable[int]) -> int:
     return max(filter(None, codes), key=lambda code: bool(error_meaning(code)), default=0)
 
 

@@ -25,8 +25,8 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.results.incident_text import plain_title
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
-from hvgui.lab.incidents.from_logs.wording import event_sentence
 from hvgui.lab.incidents.log_faults import of_operations
+from hvgui.lab.incidents.log_faults.named_errors import named_errors
 from hvgui.lab.incidents.log_faults.of_nodes import is_harmless_stall, node_faults
 from hvgui.lab.incidents.log_faults.search import FaultSearch, events_of
 from hvgui.requests.findings.witness import failed_witness
@@ -38,15 +38,15 @@ _FAILED_STATES = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 
 def faults_in(happened: WhatHappened, cluster: Cluster, *, zero_ms: int, now_ns: int) -> tuple[ReportedFault, ...]:
     """Return the faults of a cluster at `now_ns`. `zero_ms` is the moment 0 of its account."""
-    search = FaultSearch(happened, cluster, now_ns)
-    migrated_ns = of_operations.last_migrations_ns(search, zero_ms)
+    search = FaultSearch(happened, cluster, zero_ms, now_ns)
     # The order matters: each search leaves out the events that an earlier one has settled.
     faults = [
         *node_faults(search),
-        *of_operations.failed_migrations(search, migrated_ns),
+        *of_operations.failed_migrations(search),
         *of_operations.failed_starts(search),
         *of_operations.failed_merges(search),
-        *of_operations.failed_logons(search, migrated_ns),
+        *of_operations.failed_checkpoints(search),
+        *of_operations.failed_logons(search),
     ]
     return (*faults, *_faults_of_the_rest(search))
 
@@ -62,7 +62,9 @@ def with_faults(record: ClusterRecord, faults: Sequence[ReportedFault]) -> Clust
 def _faults_of_the_rest(search: FaultSearch) -> Iterator[ReportedFault]:
     recent_failures = []
     old_failures = []
+    unwarned: list[LoggedEvent] = []
     for incident in _unfinished_failures(search):
+        unwarned += events_of(incident)
         last_ns = max(line.last_ns for line in incident.evidence)
         if incident.ended_ns is None or search.is_of_last_day(last_ns):
             recent_failures.append(incident)
@@ -73,8 +75,8 @@ def _faults_of_the_rest(search: FaultSearch) -> Iterator[ReportedFault]:
     recent_errors = []
     slight_events = []
     for event in _unplaced_events(search, search.happened.unplaced):
-        is_error = event.level >= WindowsLevel.ERROR and not is_harmless_stall(event)
-        if is_error and search.is_of_last_day(event.time_ns):
+        unwarned.append(event)
+        if _is_error(event) and search.is_of_last_day(event.time_ns):
             recent_errors.append(event)
         else:
             slight_events.append(event)
@@ -84,6 +86,11 @@ def _faults_of_the_rest(search: FaultSearch) -> Iterator[ReportedFault]:
     if old_failures or slight_events:
         lines = [*map(search.sentence, _newest_of_each_title(old_failures)), *_event_lines(search, slight_events)]
         yield ReportedFault(BadState.LOGGED_NOTES, state="\n".join(lines))
+    yield from named_errors(search, filter(_is_error, unwarned))
+
+
+def _is_error(event: LoggedEvent) -> bool:
+    return event.level >= WindowsLevel.ERROR and not is_harmless_stall(event)
 
 
 def _unfinished_failures(search: FaultSearch) -> Iterator[IncidentAccount]:
@@ -138,8 +145,4 @@ def _event_lines(search: FaultSearch, events: Sequence[LoggedEvent]) -> list[str
     by_number: dict[int, LoggedEvent] = {}
     for event in reversed(events):
         by_number.setdefault(event.number, event)
-    lines = []
-    for event in list(by_number.values())[:_MAX_LINES]:
-        moment = search.clock.dated(event.time_ns)
-        lines.append(f"Event {event.number} on {event.node} at {moment}: {event_sentence(event)}")
-    return lines
+    return [search.line(event) for event in list(by_number.values())[:_MAX_LINES]]

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from datetime import datetime
 from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
+from hvgui.cluster.records.past_migrations import PastMigration
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.cluster.results.incident_series import IncidentSeries, series_of
 from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, WEEK_NS
+from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.reports.incident_clock import IncidentClock
+from hvgui.lab.incidents.from_logs.wording import event_sentence
 
 _COLLECTING_NS = 60 * MINUTE_NS
 """The logs of one reading aren't all read at the same moment."""
@@ -20,11 +24,12 @@ _COLLECTING_NS = 60 * MINUTE_NS
 class FaultSearch:
     """One search for the faults in an account."""
 
-    def __init__(self, happened: WhatHappened, cluster: Cluster, now_ns: int) -> None:
+    def __init__(self, happened: WhatHappened, cluster: Cluster, zero_ms: int, now_ns: int) -> None:
         self.happened = happened
         self.cluster = cluster
         self.clock = IncidentClock(cluster.calendar)
         self.failures = [incident for incident in happened.incidents if incident.is_failure]
+        self._zero_ms = zero_ms
         self._now_ns = now_ns
         self._settled: set[int] = set()
         """By identity, because hashing the texts of 50,000 events takes too long."""
@@ -48,6 +53,23 @@ class FaultSearch:
     def other_fault_names(self, *kinds: BadState) -> set[str]:
         """Return the objects for which the import has found one of these faults. That of the cluster is empty."""
         return {fault.name for fault in self.cluster.gaps.faults if fault.kind in kinds}
+
+    def line(self, event: LoggedEvent) -> str:
+        """Return one event in the words of What happened, with its node and its time."""
+        return f"Event {event.number} on {event.node} at {self.clock.dated(event.time_ns)}: {event_sentence(event)}"
+
+    def time_ns(self, moment: datetime) -> int:
+        """Return a moment on the clock of the account."""
+        return nanoseconds(moment.timestamp() - self._zero_ms / 1000)
+
+    @cached_property
+    def migrations(self) -> list[tuple[int, PastMigration]]:
+        """Return the live migrations that have succeeded, oldest first, each with its start.
+
+        One that began before an error doesn't show that its cause is gone, however long it took.
+        """
+        migrations = self.cluster.past_migrations.migrations
+        return [(self.time_ns(datetime.fromisoformat(past.began)), past) for past in migrations]
 
     def sentence(self, incident: IncidentAccount) -> str:
         """Return an incident in the words of What happened, which counts its repeats."""
