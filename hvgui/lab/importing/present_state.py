@@ -23,6 +23,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.exchange.recording.live_readings import LightReading, NodeReading, VmReading, VolumeReading
 from hvgui.lab.importing.ongoing_failure import without_silence_of
+from hvgui.lab.importing.polled_memory import with_polled_memory
 
 _NS_PER_MS = 1_000_000
 _UNBOOTED = (VmState.OFF, VmState.CRITICAL)
@@ -59,6 +60,7 @@ def with_reading(
             _updated_volume(volume, volumes.get(volume.name.casefold()), node_ids) for volume in record.volumes
         ),
     )
+    present = with_polled_memory(present, reading)
     if record.gaps.is_partial:
         present = _with_measured_memory(present, reading)
     present = _with_witness(_without_rules_on_removed(present, record), reading.witness_is_online)

@@ -46,6 +46,7 @@ class ForecastBasis:
         self._neighbors: set[tuple[VmId, NodeId, VmState]] = set()
         self._down_links: set[LinkKey] = set()
         self._gaps: set[FactGap] = set()
+        self._free_bytes: dict[NodeId, int] = {}
         vm = kind.vm_of(request, cluster)
         if vm is not None:
             self._vm = (vm.guid, vm.owner, vm.state, vm.task)
@@ -58,6 +59,7 @@ class ForecastBasis:
         self._storage_troubles = set(_storage_troubles(cluster))
         self._down_links = {key for key, link in cluster.links.items() if link.node in involved and not link.up}
         self._gaps = set(cluster.gaps.gaps)
+        self._free_bytes = {node: cluster.free_bytes_on(node) for node in involved}
         self._migrations = {(cluster.tasks[task].vm, task) for task in migrations_on(involved, cluster)}
         self._neighbors = {
             (other, node, cluster.vms[other].state) for node in involved for other in cluster.vms_on(node)
@@ -90,6 +92,8 @@ class ForecastBasis:
             return f"a migration of {now._vm_names(vm for vm, _ in migrations)} has begun or ended"
         if neighbors := now._neighbors ^ self._neighbors:
             return f"{now._vm_names(vm for vm, _, _ in neighbors)} moved, started or stopped"
+        if fuller := [node for node, free in now._free_bytes.items() if free < self._free_bytes.get(node, free)]:
+            return f"the free memory of {now._node_names(fuller)} has fallen"
         if now._gaps - self._gaps:
             return "a part of the cluster has become unknown"
         if now._node_troubles != self._node_troubles or now._storage_troubles != self._storage_troubles:

@@ -8,7 +8,7 @@ another number, the input was changed in the lab, and counts as entered. Begin w
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Callable, Container, Iterator, Mapping, Sequence
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, cast
 
 from hvgui.cluster.cluster import Cluster
@@ -171,21 +171,26 @@ def note_correction(cluster: Cluster, what: Input, subject: Subject) -> None:
 
 def note_entered(cluster: Cluster, what: Input, subject: Subject) -> None:
     """Note that the present value of an input was entered as the real one, even if the import had assumed the same."""
-    number = subject_of(subject)
+    cluster.put(with_origin(cluster.sources, what, (subject,), ENTERED))
+
+
+def with_origin(sources: InputSources, what: Input, subjects: Iterable[Subject], origin: Origin) -> InputSources:
+    """Return sources in which the present values of an input of some objects have this origin."""
+    noted = {subject_of(subject): float(_FIGURES[what].value(subject)) for subject in subjects}
     origins = []
-    entered = {number: float(_FIGURES[what].value(subject))}
-    for shared in cluster.sources.origins:
+    for shared in sources.origins:
         if shared.input is not what:
             origins.append(shared)
             continue
-        others = {other: value for other, value in zip(shared.subjects, shared.values, strict=True) if other != number}
-        if shared.origin == ENTERED:
-            entered |= others
+        pairs = zip(shared.subjects, shared.values, strict=True)
+        others = {number: value for number, value in pairs if number not in noted}
+        if shared.origin == origin:
+            noted |= others
         elif others:
             origins.append(SharedOrigin(what, shared.origin, tuple(others), tuple(others.values())))
-    subjects = tuple(sorted(entered))
-    values = tuple(entered[subject_number] for subject_number in subjects)
-    cluster.put(InputSources((*origins, SharedOrigin(what, ENTERED, subjects, values))))
+    numbers = tuple(sorted(noted))
+    values = tuple(noted[number] for number in numbers)
+    return InputSources((*origins, SharedOrigin(what, origin, numbers, values)))
 
 
 def note_new_assumption(cluster: Cluster, what: Input, subject: Subject) -> None:
