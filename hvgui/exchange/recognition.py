@@ -38,6 +38,7 @@ _JSON_VM_SIZE = re.compile(r'"(?:[^"]*(?:mem|ram)[^"]*|ProcessorCount)"\s*:', re
 _LOG_SECTION = re.compile(r"^\[=== .+ ===\]\s*$", re.MULTILINE)
 """Get-ClusterLog begins with tables of the cluster's objects under such titles."""
 _LOG_LINE = re.compile(r"\S{0,24}\s?\[?\d{1,4}[-/.]\d\d?[-/.]\d{1,4}[-T ,]+\d\d?:\d\d:\d\d")
+_LISTED_PROPERTY = re.compile(r"\w+ +:( |$)")
 _VINFO = re.compile(r"(?:.*[-_. ])?(?:rvtools_)?(?:tab)?vinfo", re.IGNORECASE)
 
 _CONVERT = "Convert it to VHDX first, for example with qemu-img."
@@ -282,7 +283,7 @@ def _by_text(path: Path, head: bytes) -> FileKind:
         raise UnknownFileError(message)
     if _is_toml(text):
         return FileKind.SCENARIO
-    if re.search(r"^-{2,}( +-{2,}){2,}\s*$", text, re.MULTILINE):
+    if _is_console_output(text):
         raise UnknownFileError(
             f"{path.name} is PowerShell console output, which is incomplete. Export the VMs instead: "
             "Get-VM | Export-Csv VMs.csv"
@@ -334,6 +335,16 @@ def _is_toml(text: str) -> bool:
     """Return whether most lines set a key or name a table."""
     lines = [line for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
     return 2 * sum(_TOML.match(line) is not None for line in lines) > len(lines)
+
+
+def _is_console_output(text: str) -> bool:
+    """Return whether a text has the rule of Format-Table, or most of its lines have the colons of Format-List."""
+    if re.search(r"^ *-{2,}( +-{2,})+\s*$", text, re.MULTILINE):
+        return True
+    # A long value continues on indented lines.
+    lines = [line for line in text.splitlines() if line[:1].strip()]
+    properties = [line for line in lines if _LISTED_PROPERTY.match(line)]
+    return len(properties) > 1 and 2 * len(properties) > len(lines)
 
 
 def _is_log(text: str) -> bool:

@@ -92,3 +92,20 @@ def test_wrong_command_suggests_the_right_one(tmp_path: Path) -> None:
     )
     assert unsupported_file_message(table, FileKind.TABLE) == ""
     assert unsupported_file_message(garbage, FileKind.MACHINES) == ""
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
+@pytest.mark.parametrize(
+    "printed",
+    [
+        "\r\n\r\nName           : SQL01\r\nState          : Running\r\nProcessorCount : 4\r\nNotes          :\r\n",
+        "Name       : A\nHardDrives : {a, b,\n             c}\n\nName       : B\nHardDrives : {d, e}\n",
+        "Name  State\n----  -----\nSQL01 Running\n",
+    ],
+    ids=["list", "list with commas", "narrow table"],
+)
+def test_all_console_output_gets_the_advice_to_export(tmp_path, printed, encoding):
+    path = tmp_path / "vms.txt"
+    path.write_bytes(printed.encode(encoding))
+    with pytest.raises(UnknownFileError, match="Export-Csv"):
+        recognize_file(path)

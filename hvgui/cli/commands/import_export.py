@@ -211,6 +211,8 @@ def _text_lines(found_vm: FoundVm) -> Iterator[str]:
         size = format_bytes(disk.size_bytes)
         if disk.kind is not None:
             size = f"{label(disk.kind)}, {size}"
+        elif disk.is_unread:
+            size = f"{size}, its file wasn't read" if disk.size_bytes else "its file wasn't read"
         elif not disk.file:
             size = f"{size}, the file is missing" if disk.size_bytes else "the file is missing"
         parents = f", based on {', '.join(disk.parents)}" if disk.parents else ""

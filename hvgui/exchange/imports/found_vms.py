@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 import msgspec
 
@@ -13,6 +13,7 @@ from hvgui.cluster.records.storage import LETTERS, Controller, DiskContents, Dis
 from hvgui.cluster.records.vm_settings import GuestMemory
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import MAX_FIGURE, is_valid_region, out_of_range
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import MIB, TIB, format_bytes, one_line
 from hvgui.requests.core.console import as_one_line
 from hvgui.requests.core.problems import Problem, Severity, blockers
@@ -63,7 +64,7 @@ class FoundDisk(msgspec.Struct, frozen=True):
     name: str
     """Its file's name."""
     file: str = ""
-    """Its path, or empty if the file is missing."""
+    """Its path, or empty if the file is missing or wasn't read."""
     kind: DiskKind | None = None
     """None: its file is missing, or can't be read."""
     size_bytes: int = 0
@@ -73,6 +74,8 @@ class FoundDisk(msgspec.Struct, frozen=True):
     """Names of its parent files, nearest first."""
     home: str = ""
     """Name of the volume, LUN or node that it was stored on, if known."""
+    is_unread: bool = False
+    """Whether its file isn't missing, although it wasn't read: it's in an archive, or has another format."""
 
 
 class FoundVm(msgspec.Struct, frozen=True):
@@ -139,6 +142,11 @@ class ImportNotes:
     def assume(self, sentence: str) -> None:
         """Add an assumption about something that the file doesn't contain."""
         self._assumed[sentence] = None
+
+    def leave_out(self, vm_name: str, parts: Iterable[str]) -> None:
+        """Name the devices and media in the file that aren't imported."""
+        if names := list(dict.fromkeys(one_line(part)[:60] for part in parts)):
+            self.assume(f"{vm_name}: the VM works without what was left out: {list_names(names, 20)}.")
 
     def _add(self, problem: Problem) -> None:
         text = str(problem)

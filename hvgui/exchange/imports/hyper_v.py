@@ -46,6 +46,7 @@ from hvgui.exchange.imports.found_vms import (
     with_value_blockers,
 )
 from hvgui.exchange.imports.source_files import (
+    DISK_SUFFIXES,
     DiskReader,
     ImportFolder,
     OtherFormatError,
@@ -63,6 +64,7 @@ from hvgui.exchange.imports.source_files import (
 )
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.requests.checks.incoming_vm import STAND_IN_DISK_BYTES
+from hvgui.requests.network.adapters import HIGHEST_VLAN
 
 DEFAULT_DISK_BYTES = STAND_IN_DISK_BYTES
 """Hyper-V Manager's default size for a new disk."""
@@ -70,6 +72,8 @@ DEFAULT_DISK_BYTES = STAND_IN_DISK_BYTES
 DEFAULT_MEMORY_MB = 512
 """Hyper-V Manager's default in those releases."""
 _NUMBERED = re.compile(r"(?:controller|drive)([0-9]{1,3})")
+_LEGACY_CARD = re.compile(r"ethernet_card[0-9]+")
+_VLAN = re.compile(r"[0-9]{1,4}")
 _MAC = re.compile(r"[0-9A-F]{12}")
 _MAX_MB = 2**40
 
@@ -119,6 +123,7 @@ def read_hyper_v_vm(given: ConfigurationFiles) -> FoundVm:
     # Parents first: their disk chains are shorter.
     snapshots.sort(key=lambda entry: (entry[2].depth, entry[0].name))
     collector.check_folders()
+    _report_left_out(given.root, notes, name)
     tree, disks = _snapshot_tree(vm, snapshots, current, collector)
     memory_bytes = saved_bytes(given.file, given.folder, vm.memory.settings.most_bytes)
     vm = replace(
@@ -142,6 +147,29 @@ def read_hyper_v_vm(given: ConfigurationFiles) -> FoundVm:
     )
 
 
+def _report_left_out(root: Element, notes: ImportNotes, name: str) -> None:
+    """Report each device with a name, and each file, that hasn't become an adapter or a disk."""
+    read_paths = {drive.path for drive in drives_of(root) if drive.type != "iso"}
+    read_devices = {*(device for _, device in _buses(root)), *(card for card, _ in _cards(root))}
+    parts = []
+    for device in root:
+        if not local_name(device).startswith("_"):
+            continue
+        if read_devices.isdisjoint(device.iter()) and (title := _setting(device, "friendlyname", "elementname")):
+            parts.append(title)
+        paths = ((leaf.text or "").strip() for leaf in device.iter() if local_name(leaf) == "pathname")
+        for path in paths:
+            if not path or path[: LONGEST_PATH + 1] in read_paths:
+                continue
+            file = short_file_name(path)
+            if file.lower().endswith(DISK_SUFFIXES):
+                text = f"{file} of {name} is on a controller that hvgui doesn't know."
+                notes.doubt("unused-disk", text, "The disk was left out.")
+            else:
+                parts.append(file)
+    notes.leave_out(name, parts)
+
+
 class _DiskCollector:
     """Collects the disks of a VM, reading each file once."""
 
@@ -153,6 +181,7 @@ class _DiskCollector:
         self._folder = ImportFolder(files.folder)
         self._reader = DiskReader(files.folder)
         self._has_searched = False
+        self._missing_paths: set[str] = set()
 
     def disks_of(self, root: Element) -> _DiskSet:
         """Return the disks that a configuration names."""
@@ -179,7 +208,8 @@ class _DiskCollector:
     def _disk(self, drive: AttachedDrive, real: RealDisk | None) -> VirtualDisk:
         bus, number, location = drive.slot
         name = short_file_name(drive.path)
-        self.found_disks[drive.path.lower()] = _found_disk(drive.path, name, real)
+        is_unread = real is None and drive.path not in self._missing_paths
+        self.found_disks[drive.path.lower()] = replace(_found_disk(drive.path, name, real), is_unread=is_unread)
         disk = VirtualDisk(
             name=name,
             size_bytes=DEFAULT_DISK_BYTES,
@@ -210,6 +240,7 @@ class _DiskCollector:
             remedy = "Export the VM again, or repair the disk with hvgui vhd."
             self.notes.block("damaged", f"Can't use {subject}: {one_line(str(error))}.", remedy)
         else:
+            self._missing_paths.add(drive.path)
             self._report_missing(subject, assumed)
         return None
 
@@ -507,26 +538,44 @@ def _number(element: Element) -> int | None:
 def adapters_of(root: Element) -> tuple[tuple[NetworkAdapter, ...], tuple[str, ...]]:
     """Return the network adapters and the names of their switches."""
     adapters, switches = [], []
-    for device in root:
-        if local_name(device) == "altswitchname":  # a Vagrant box has one adapter and gives only its switch
-            adapters.append(NetworkAdapter("Network Adapter", "", None))
-            switches.append(one_line(device.text or "")[:LONGEST_NAME].strip())
-        if not local_name(device).startswith("_") or local_name(device) in (f"_{IDE}_", f"_{SCSI}_"):
-            continue
-        connection = find_children(device, "connection")
-        parts = [device, *connection]
-        mac = next((text for part in parts if (text := element_text(part, "MacAddress")) is not None), None)
-        if mac is None:
-            continue
-        named_switches = (element_text(part, tag) for tag in ("AltSwitchName", "SwitchName") for part in parts)
-        switch = next((text for text in named_switches if text), "")
-        legacy = element_boolean(device, "IsLegacy") or False
-        name = element_text(device, "FriendlyName", longest=LONGEST_NAME) or "Network Adapter"
-        adapters.append(NetworkAdapter(one_line(name), normalized_mac(mac), None, legacy))
-        if element_boolean(device, "IsConnected") is False:
-            switch = ""
-        switches.append(one_line(switch)[:LONGEST_NAME])
+    for device in find_children(root, "altswitchname"):  # a Vagrant box has one adapter and gives only its switch
+        adapters.append(NetworkAdapter("Network Adapter", "", None))
+        switches.append(one_line(device.text or "")[:LONGEST_NAME].strip())
+    for card, is_legacy in _cards(root):
+        name = _setting(card, "friendlyname") or ("Legacy Network Adapter" if is_legacy else "Network Adapter")
+        mac = normalized_mac(_setting(card, "macaddress"))
+        is_static = bool(mac) and _setting(card, "macaddressisstatic").lower() == "true"
+        vlan = vlan_in(_setting(card, "accessvlanid", "vlanid"))
+        adapters.append(NetworkAdapter(name, mac, None, is_legacy, vlan=vlan, static_mac=is_static))
+        is_connected = _setting(card, "isconnected").lower() not in ("false", "0")
+        switches.append(_setting(card, "altswitchname", "switchname") if is_connected else "")
     return tuple(adapters), tuple(switches)
+
+
+def _cards(root: Element) -> Iterator[tuple[Element, bool]]:
+    """Yield each network adapter, and whether it's a legacy one. Old releases keep all of those in one device."""
+    for device in root:
+        cards = [part for part in (device, *device) if _LEGACY_CARD.fullmatch(local_name(part))]
+        # A card without any setting is an empty slot.
+        yield from ((card, True) for card in cards if len(card))
+        has_mac = any(local_name(part) == "macaddress" for part in device.iter())
+        if has_mac and not cards and local_name(device).startswith("_"):
+            yield device, element_boolean(device, "IsLegacy") or False
+
+
+def _setting(device: Element, *names: str) -> str:
+    """Return the first of these settings that a device has, at any depth. Releases spell them with or without `_`."""
+    for name in names:
+        for leaf in device.iter():
+            if local_name(leaf).replace("_", "") == name and (text := one_line(leaf.text or "").strip()):
+                return text[:LONGEST_NAME]
+    return ""
+
+
+def vlan_in(text: str) -> int:
+    """Return a VLAN's number, or 0 for untagged."""
+    is_valid = _VLAN.fullmatch(text) is not None and int(text) <= HIGHEST_VLAN
+    return int(text) if is_valid else 0
 
 
 def normalized_mac(text: str) -> str:

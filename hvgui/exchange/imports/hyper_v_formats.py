@@ -313,6 +313,7 @@ def _add_exp_adapter(configuration: Element, number: int, values: _Properties, *
     device = SubElement(configuration, f"_adapter{number}_")
     SubElement(device, "FriendlyName").text = _first_value(values, "ElementName")
     SubElement(device, "MacAddress").text = _first_value(values, "Address")
+    SubElement(device, "MacAddressIsStatic").text = _first_value(values, "StaticMacAddress")
     SubElement(device, "IsLegacy").text = str(legacy)
 
 
@@ -320,7 +321,13 @@ def _add_exp_disk(configuration: Element, buses: dict[str, Element], scsi: list[
     """Add a virtual hard disk at its location. SCSI controllers have their own IDs and are numbered as they appear."""
     place = _DISK.search(_first_value(values, "InstanceID"))
     path = _first_value(values, "Connection")
-    if place is None or not path or "virtual hard disk" not in _first_value(values, "ResourceSubType").lower():
+    kind = _first_value(values, "ResourceSubType").lower()
+    if place is None or not path or "virtual hard disk" not in kind:
+        # The reader reports these as left out.
+        if path:
+            _add_leaf(SubElement(configuration, "_other_"), "pathname", path)
+        elif "physical disk" in kind:
+            _add_leaf(SubElement(configuration, "_other_"), "FriendlyName", "a pass-through disk")
         return
     device = place["device"].lower()
     number = int(place["number"])
@@ -387,6 +394,9 @@ def configuration_from_json(vm: _Object, file: Path) -> Element:
     for number, item in enumerate(as_list(vm.get("networkadapters"))):
         if isinstance(item, dict):
             _adapter_from_json(SubElement(configuration, f"_adapter{number}_"), _with_lowercase_keys(item))
+    for item in as_list(vm.get("dvddrives")):
+        if isinstance(item, dict):
+            _add_leaf(SubElement(configuration, "_other_"), "pathname", _with_lowercase_keys(item).get("path"))
     return configuration
 
 
@@ -423,6 +433,9 @@ def _adapter_from_json(device: Element, adapter: _Object) -> None:
     _add_leaf(device, "FriendlyName", adapter.get("name"))
     SubElement(device, "MacAddress").text = clean_text(adapter.get("macaddress"), 20)
     _add_leaf(device, "AltSwitchName", adapter.get("switchname"))
+    _add_leaf(device, "MacAddressIsStatic", as_scalar(adapter.get("dynamicmacaddressenabled")) is False)
+    if isinstance(vlan := adapter.get("vlansetting"), dict):
+        _add_leaf(device, "VlanId", _with_lowercase_keys(vlan).get("accessvlanid"))
     _add_leaf(device, "IsLegacy", as_scalar(adapter.get("islegacy")) is True)
 
 

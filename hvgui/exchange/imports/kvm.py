@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import uuid
+from collections.abc import Iterator
 from pathlib import Path
 from xml.etree.ElementTree import Element
 
@@ -22,7 +23,7 @@ from hvgui.exchange.imports.found_vms import (
     SourceFormat,
     with_value_blockers,
 )
-from hvgui.exchange.imports.hyper_v import normalized_mac
+from hvgui.exchange.imports.hyper_v import normalized_mac, vlan_in
 from hvgui.exchange.imports.ovf import size_in_bytes
 from hvgui.exchange.imports.source_files import (
     DiskReader,
@@ -43,6 +44,8 @@ from hvgui.requests.core.problems import Problem, Severity
 _DEFAULT_BYTES = 127 * GIB
 _DISK_SOURCE_ATTRIBUTES = ("file", "dev", "volume", "name", "dir")
 _NETWORK_ATTRIBUTES = ("network", "bridge", "dev", "portgroup")
+_USUAL_DEVICES = ("disk", "interface", "controller", "emulator", "input", "graphics", "video", "console", "memballoon")
+"""These are imported, or every VM of Hyper-V has their like."""
 _X86 = ("x86_64", "amd64", "i686", "i586", "i486", "i386")
 _EXTENT = re.compile(rb"^(?:RW|RDONLY) +(\d{1,15}) ", re.MULTILINE)
 """An extent in a VMDK descriptor, with its number of sectors."""
@@ -79,7 +82,7 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
     guest = guest_with_drivers(system, generation)
     if system is None:
         notes.assume(f"{name}: the guest operating system isn't specified. {guest.system} was assumed.")
-    macs = [normalized_mac(_child_attribute(port, "mac", "address")) for port in ports]
+    notes.leave_out(name, _other_devices(devices))
     networks = [_first_attribute(find_child(port, "source"), _NETWORK_ATTRIBUTES) for port in ports]
     vm = assumed_vm(
         name,
@@ -87,7 +90,7 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
         vcpus=_processors(domain, name, notes),
         memory=_memory(domain, name, notes),
         disks=disks,
-        adapters=tuple(NetworkAdapter("Network Adapter", mac, None) for mac in macs),
+        adapters=tuple(map(_adapter, ports)),
         guest=guest,
         generation=generation,
         notes=element_text(domain, "description", longest=LONGEST_NOTES) or "",
@@ -103,6 +106,22 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
         problems=notes.problems,
         assumed=notes.assumed,
     )
+
+
+def _adapter(port: Element) -> NetworkAdapter:
+    mac = normalized_mac(_child_attribute(port, "mac", "address"))
+    vlan = vlan_in(_first_attribute(find_child(port, "vlan", "tag"), ("id",)))
+    return NetworkAdapter("Network Adapter", mac, None, vlan=vlan)
+
+
+def _other_devices(devices: Element | None) -> Iterator[str]:
+    """Yield the names of the devices and media that aren't imported."""
+    for device in () if devices is None else devices:
+        if attribute_text(device, "device") in ("cdrom", "floppy"):
+            if source := _first_attribute(find_child(device, "source"), _DISK_SOURCE_ATTRIBUTES):
+                yield short_file_name(source)
+        elif local_name(device) not in _USUAL_DEVICES:
+            yield local_name(device)
 
 
 def _child_attribute(element: Element, tag: str, name: str) -> str:
@@ -321,7 +340,7 @@ def _proxmox_vm(file: Path, row: _Row) -> FoundVm:
         machine=vm,
         source=SourceFormat.PROXMOX,
         file=str(file),
-        disks=(FoundDisk(disk.path, disk.name, size_bytes=disk.size_bytes),),
+        disks=(FoundDisk(disk.path, disk.name, size_bytes=disk.size_bytes, is_unread=True),),
         owner=one_line(clean_text(row.get("node"), LONGEST_NAME)),
         problems=notes.problems,
         assumed=notes.assumed,

@@ -8,7 +8,8 @@ from __future__ import annotations
 import hashlib
 import re
 import uuid
-from collections.abc import Iterator
+from collections.abc import Container, Iterator
+from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from typing import BinaryIO
@@ -35,6 +36,7 @@ from hvgui.exchange.imports.found_vms import (
 )
 from hvgui.exchange.imports.hyper_v import normalized_mac
 from hvgui.exchange.imports.source_files import (
+    DISK_SUFFIXES,
     MAX_BYTES,
     DiskReader,
     ImportFolder,
@@ -60,6 +62,10 @@ ADAPTER = 10
 DISKS = (17, 19, 31, 32)
 """Disk drive, storage extent (XenServer), logical disk and storage volume (2.0)."""
 ADAPTERS = (ADAPTER, 33)
+_REMOVABLE_DRIVES = (14, 15, 16)
+"""Floppy, CD and DVD drives."""
+_USUAL_DEVICES = (PROCESSORS, MEMORY, IDE, SCSI, *ADAPTERS, *DISKS, *_REMOVABLE_DRIVES, 20, 24)
+"""These are imported, or every VM of Hyper-V has their like: 20 is a SATA controller, and 24 a graphics card."""
 _MAX_MB_OF_MEMORY = 2**28
 """A larger number can't be in MB, so it is read as bytes."""
 
@@ -71,7 +77,6 @@ _INTEGER = re.compile(r"\s*([+-]?[0-9]{1,18})(?:\.0*)?\s*")
 
 DEFAULT_BYTES = 127 * GIB
 """Hyper-V Manager's default size for a new disk."""
-_READABLE_SUFFIXES = (".vhd", ".vhdx", ".avhd", ".avhdx")
 
 _FACTOR = re.compile(r"([0-9]{1,15})(?:\^([0-9]{1,2}))?")
 _UNIT_BYTES = {
@@ -90,12 +95,13 @@ _TAR_BLOCK_BYTES = 512
 _MAX_MEMBERS = 10_000
 _TAR_FILE_TYPES = (b"0", b"\0", b"7")
 _TAR_LONG_NAME_TYPE = b"L"
+_CHUNK_NUMBER = re.compile(r"\.[0-9]{9}$")
 
 
 def read_ovf_vms(file: Path, root: Element, *, archive: bool = False) -> list[FoundVm]:
     """Return every virtual system in an envelope. An OVF file from an archive has no files next to it."""
     envelope = Envelope(root)
-    disks = OvfDisks(envelope, None if archive else file.parent)
+    disks = OvfDisks(envelope, None, _packed_names(file)) if archive else OvfDisks(envelope, file.parent)
     name_hash = hashlib.sha256(file.name.encode("utf-8", errors="replace")).hexdigest()
     machines = [
         _SystemReader(file, envelope, disks, system).machine(f"{name_hash} {number}")
@@ -255,7 +261,7 @@ class _SystemReader:
 
     def _attached_disks(self, generation: int) -> tuple[VirtualDisk, ...]:
         drives = list(self._drives())
-        self._warn_of_other_devices()
+        self._report_other_devices()
         controllers = self._controllers()
         wanted = [self._original_slot(drive, controllers) for drive, _ in drives]
         places = disk_slots_for(wanted, generation, self._name, self._notes)
@@ -271,17 +277,22 @@ class _SystemReader:
             self._found_disks.append(found_disk)
         return tuple(disks)
 
-    def _warn_of_other_devices(self) -> None:
-        """Add a warning for each disk that is attached to a device that Hyper-V doesn't support."""
+    def _report_other_devices(self) -> None:
+        """Name the devices and media that are left out. A disk on a device that Hyper-V lacks gets a warning."""
+        parts = []
         for kind, item in self._typed_items:
-            is_drive = kind in (*DISKS, 14, 15, 16)  # Also floppy, CD and DVD drives.
-            if is_drive or not element_text(item, "HostResource"):
-                continue
             referenced = self._disks.meant(item)
-            if referenced.told is not None:
-                name = one_line(element_text(item, "ElementName", longest=LONGEST_NAME) or referenced.key)
+            has_resource = bool(element_text(item, "HostResource"))
+            title = element_text(item, "ElementName") or element_text(item, "Caption")
+            if referenced.href.lower().endswith(".iso") or (kind in _REMOVABLE_DRIVES and referenced.href):
+                parts.append(short_file_name(referenced.href))
+            elif kind not in (*DISKS, *_REMOVABLE_DRIVES) and has_resource and referenced.told is not None:
+                name = one_line(title or referenced.key)[:LONGEST_NAME]
                 text = f"{name} of {self._name} isn't a disk drive. Hyper-V doesn't support this device."
                 self._notes.doubt("device", text, "The device was left out.")
+            elif kind not in _USUAL_DEVICES and local_name(item) != "ethernetportitem":
+                parts.append(title or f"a device of type {kind}")
+        self._notes.leave_out(self._name, parts)
 
     def _drives(self) -> Iterator[tuple[Element | None, ReferencedDisk]]:
         """Return the drives with their disks, each disk once."""
@@ -504,11 +515,13 @@ class ReferencedDisk(msgspec.Struct, frozen=True):
 class OvfDisks:
     """Finds the disks of an OVF file and their files."""
 
-    def __init__(self, envelope: Envelope, folder: Path | None) -> None:
-        """`folder` is None if the OVF file came from an archive and has no files next to it."""
+    def __init__(self, envelope: Envelope, folder: Path | None, packed: Container[str] = ()) -> None:
+        """`folder` is None if the OVF file came from an archive. That has the `packed` files, which aren't read."""
         self._envelope = envelope
         self._folder = None if folder is None else ImportFolder(folder)
         self._reader = None if folder is None else DiskReader(folder)
+        self._packed = packed
+        self._missing_hrefs: set[str] = set()
         self.owners: dict[str, str] = {}
         """The owner of each disk, by key."""
 
@@ -569,7 +582,9 @@ class OvfDisks:
             )
         kind = DiskKind.DYNAMIC if meant.is_empty else None
         populated = min(disk.size_bytes, self._populated_bytes(meant))
-        return replace(disk, file_bytes=populated), FoundDisk(disk.path.lower(), disk.name, "", kind, disk.size_bytes)
+        is_unread = bool(meant.href) and meant.href not in self._missing_hrefs
+        found_disk = FoundDisk(disk.path.lower(), disk.name, "", kind, disk.size_bytes, is_unread=is_unread)
+        return replace(disk, file_bytes=populated), found_disk
 
     def _capacity(self, entry: Element | None) -> tuple[int | None, str]:
         """Return a disk's size, or the reason why it is unknown. oVirt writes it in GB, as `size`."""
@@ -609,13 +624,14 @@ class OvfDisks:
     def _read_file(self, href: str, subject: str, notes: ImportNotes) -> RealDisk | None:
         """Read a real VHD or VHDX file. Files in other formats are only checked for existence."""
         remedy = "The disk is imported with the size specified in the OVF file."
-        if self._folder is None or self._reader is None:
-            return None  # reported once for the whole archive
+        if short_file_name(href).lower() in self._packed:
+            return None
         try:
-            path = self._folder.located(href)
-            if path is None:
+            path = None if self._folder is None else self._folder.located(href)
+            if path is None or self._reader is None:
+                self._missing_hrefs.add(href)
                 notes.doubt("missing-disk", f"{subject} is missing.", remedy)
-            elif path.suffix.lower() in _READABLE_SUFFIXES:
+            elif path.suffix.lower() in DISK_SUFFIXES:
                 return self._reader.look_at(path)
             else:
                 notes.doubt("format", f"{subject} isn't a VHD file and wasn't read.", remedy)
@@ -682,13 +698,32 @@ def read_ovf_from_ova(path: Path) -> bytes:
 
 
 def _first_ovf(file: BinaryIO, file_bytes: int) -> bytes | None:
+    for name, size in _members(file, file_bytes):
+        if name.lower().endswith(".ovf"):
+            if size > MAX_BYTES:
+                raise ValueError(f"its OVF file is too large ({format_bytes(size)})")
+            return file.read(size)
+    return None
+
+
+def _packed_names(path: Path) -> set[str]:
+    """Return the files that are whole in an archive, in lower case. A large one can be split into numbered chunks."""
+    names = set()
+    with suppress(ValueError), path.open("rb") as file:
+        for name, _ in _members(file, path.stat().st_size):
+            names.add(_CHUNK_NUMBER.sub("", short_file_name(name).lower()))
+    return names
+
+
+def _members(file: BinaryIO, file_bytes: int) -> Iterator[tuple[str, int]]:
+    """Yield the name and size of each file in an archive, which is then at its content. Raises ValueError."""
     place = 0
     long_name = ""
     for _ in range(_MAX_MEMBERS):
         file.seek(place)
         head = file.read(_TAR_BLOCK_BYTES)
         if place and not head.strip(b"\0"):
-            return None
+            return
         if len(head) < _TAR_BLOCK_BYTES or not is_tar_archive(head):
             raise ValueError("it contains an invalid entry")
         size = _tar_size(head[124:136])
@@ -697,12 +732,9 @@ def _first_ovf(file: BinaryIO, file_bytes: int) -> bytes | None:
         kind = head[156:157]
         member_name = long_name or _tar_text(head[:100])
         long_name = _tar_text(file.read(min(size, 4_096))) if kind == _TAR_LONG_NAME_TYPE else ""
-        if kind in _TAR_FILE_TYPES and member_name.lower().endswith(".ovf"):
-            if size > MAX_BYTES:
-                raise ValueError(f"its OVF file is too large ({format_bytes(size)})")
-            return file.read(size)
+        if kind in _TAR_FILE_TYPES:
+            yield member_name, size
         place += _TAR_BLOCK_BYTES + -(-size // _TAR_BLOCK_BYTES) * _TAR_BLOCK_BYTES
-    return None
 
 
 def _tar_size(field: bytes) -> int:

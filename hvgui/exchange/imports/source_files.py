@@ -35,7 +35,7 @@ _INTEGER = re.compile(r"\s*[+-]?[0-9]{1,18}\s*")
 MAX_ENTRIES = 20_000
 """Maximum entries read per folder. The rest are ignored."""
 _FOLDERS = (DISKS, SNAPSHOTS, MACHINES, "")
-_DISK_SUFFIXES = (".vhd", ".vhdx", ".avhd", ".avhdx")
+DISK_SUFFIXES = (".vhd", ".vhdx", ".avhd", ".avhdx")
 _SEARCH_DEPTH = 6
 """How many levels of an export's folders are searched for disks. Backup tools repeat the disks' original paths."""
 
@@ -214,7 +214,7 @@ class ImportFolder:
         files: list[Path] = []
         entries = folder_entries(self.root)
         for _ in range(_SEARCH_DEPTH):
-            files += (entry for entry in entries if entry.suffix.lower() in _DISK_SUFFIXES)
+            files += (entry for entry in entries if entry.suffix.lower() in DISK_SUFFIXES)
             folders = (entry for entry in entries if _is_plain_folder(entry) and not _is_plain_folder(entry / MACHINES))
             entries = list(islice((entry for folder in folders for entry in folder_entries(folder)), MAX_ENTRIES))
         return files

@@ -151,6 +151,8 @@ def _add_vm(tree: QTreeWidget, export: FoundVm) -> QTreeWidgetItem:
 
 
 def _disk_columns(disk: FoundDisk, recorded_bytes: int) -> tuple[str, str, str]:
+    if disk.is_unread:
+        return tr("disk"), format_bytes(disk.size_bytes or recorded_bytes), tr("Its file wasn't read")
     if disk.kind is None and not disk.file:
         return tr("disk"), format_bytes(recorded_bytes), tr("The file is missing")
     if not disk.file:  # An OVF file can describe such a disk.
