@@ -46,9 +46,14 @@ class PastMigrations(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """By how much the calibration has changed the speed at which guests write to their memory."""
 
     @property
+    def calibrated_count(self) -> int:
+        """Return how many of the migrations the calibration rests on."""
+        return sum(past.forecast_seconds is not None for past in self.migrations)
+
+    @property
     def summary(self) -> str:
         """Return `212 past migrations: forecasts are within 12 % of the duration`, or why they aren't calibrated."""
-        count = len(self.migrations)
+        count = self.calibrated_count or len(self.migrations)
         counted = {0: "No past migrations", 1: "1 past migration"}.get(count, f"{count:,} past migrations")
         if self.within_share is not None:
             return f"{counted}: forecasts are within {max(1, round(100 * self.within_share))} % of the duration"

@@ -26,6 +26,7 @@ from hvgui.cluster.records.past_migrations import MIN_TO_CALIBRATE, WITHIN_QUANT
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, MigrationTimings, Transport
+from hvgui.cluster.rules.knowledge.figures import vms_with_stand_in
 from hvgui.cluster.rules.knowledge.sources import sources_with
 from hvgui.cluster.rules.live_migration import (
     cores_to_compress,
@@ -82,7 +83,9 @@ def calibrated(record: ClusterRecord) -> ClusterRecord:
     """
     cluster = Cluster(_uncalibrated(record))
     rates = {past: _link_rate(cluster, past) for past in record.past_migrations.migrations}
-    usable = [past for past, rate in rates.items() if rate > 0.0]
+    # A VM whose size is made up, as on a node that wasn't read, would bend the fit for all the others.
+    unread = vms_with_stand_in(cluster, Input.VM_MEMORY)
+    usable = [past for past, rate in rates.items() if rate > 0.0 and past.vm not in unread]
     if len(usable) < MIN_TO_CALIBRATE:
         return record
     model = _Model(cluster, usable, np.array([rates[past] for past in usable]))
@@ -91,14 +94,15 @@ def calibrated(record: ClusterRecord) -> ClusterRecord:
     best, setup = fit.best()
     timings = _with_blackouts(setup.applied_to(best.timings), model.forecast(best), usable)
     unseen = fit.unseen_forecasts()
-    forecasts = zip(usable, np.round(unseen, 3).tolist(), strict=True)
+    forecasts = dict(zip(usable, np.round(unseen, 3).tolist(), strict=True))
+    kept = (past for past, rate in rates.items() if rate > 0.0)
     uncalibrated = model.forecast(_Candidate(cluster.profile.timings, 1.0)).seconds
     fitted = replace(
         record,
         profile=replace(record.profile, timings=timings),
         vms=_vms_with_write_factor(record, best.write_factor),
         past_migrations=PastMigrations(
-            tuple(replace(past, forecast_seconds=seconds) for past, seconds in forecasts),
+            tuple(replace(past, forecast_seconds=forecasts.get(past)) for past in kept),
             _relative_error_bound(unseen, fit.real),
             _relative_error_bound(uncalibrated, fit.real),
             release=record.profile.name,

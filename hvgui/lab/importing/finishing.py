@@ -47,7 +47,7 @@ def _with_timings_before(record: ClusterRecord) -> ClusterRecord:
         past for past in record.past_migrations.migrations if datetime.fromisoformat(past.began) < last.start - _MARGIN
     )
     known = calibrated(replace(record, past_migrations=PastMigrations(before)))
-    count = 0 if known.past_migrations.within_share is None else len(known.past_migrations.migrations)
+    count = known.past_migrations.calibrated_count
     last = replace(last, timings_before=known.profile.timings, migrations_before=count)
     return replace(record, readings=replace(record.readings, nights=(*earlier, last)))
 

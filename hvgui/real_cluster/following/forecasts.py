@@ -287,4 +287,4 @@ def _forecast_with_range(record: ClusterRecord, seconds: float) -> FixedForecast
     seconds = round(seconds, 3)
     low = round(max(0.0, seconds - error_seconds), 3)
     high = round(seconds + error_seconds, 3)
-    return FixedForecast(seconds, low, high, calibrated_on=len(past.migrations))
+    return FixedForecast(seconds, low, high, calibrated_on=past.calibrated_count)

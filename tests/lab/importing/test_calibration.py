@@ -150,3 +150,12 @@ def test_blackouts_are_as_long_as_the_real_ones(tmp_path) -> None:
 
     assert blackout_seconds() < 0.3
     assert blackout_seconds(migrationEvents=events(lambda number: 5 + SIZES[number])) == pytest.approx(0.5, abs=0.1)
+
+
+@pytest.mark.thorough
+def test_vm_of_unread_size_does_not_bend_the_fit(tmp_path) -> None:
+    logged = events(lambda number: 5.0 + SIZES[number] / 0.4)
+    unread = {key: value for key, value in VMS[-1].items() if not key.startswith("Memory")}
+    past = imported(inventory(*VMS[:-1], unread, migrationEvents=logged), tmp_path).record.past_migrations
+    assert past.within_share < 0.12
+    assert (len(past.migrations), past.calibrated_count) == (30, 25)
