@@ -126,9 +126,10 @@ class MemoryColumns(VmColumns):
         self.can_change[row] = can_change
         if not can_change:
             self.moving[row] = False
-        if vm.assigned_bytes > self.visible.item(row):
-            self.visible[row] = vm.assigned_bytes
-        elif not vm.assigned_bytes:
+        if vm.assigned_bytes:
+            # A guest that was read or restored with less has still seen its startup memory.
+            self.visible[row] = max(self.visible.item(row), vm.assigned_bytes, vm.memory.settings.startup_bytes)
+        else:
             # The guest is off or saved, and begins afresh when it runs again.
             self._average[row] = self._last_demand[row] = self.visible[row] = 0.0
 
@@ -136,7 +137,8 @@ class MemoryColumns(VmColumns):
         """Set the values that were saved."""
         self._average = average
         self._last_demand = last_demand
-        self.visible = visible
+        # Labs of earlier versions have saved less than the startup memory for guests that were read.
+        self.visible = np.maximum(visible, self.visible)
 
     def narrow(self, rows: int, kept: Container[int] | None = None) -> None:
         """Remove the rows after this number. The memory of other VMs that aren't `kept` stops changing."""

@@ -14,13 +14,15 @@ from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.knowledge.assumptions import (
     Assumption,
     MoreNodeMemory,
     RunningVm,
     SmallerDisk,
     SmallerHostReserve,
+    SmallerSavedState,
     SmallerVms,
 )
 from hvgui.cluster.rules.knowledge.corrections import with_node_memory
@@ -33,9 +35,11 @@ from hvgui.cluster.rules.knowledge.gaps import (
     gap_remedy,
 )
 from hvgui.cluster.rules.switches import uncommon_switches
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.requests.core.guesses import GuessedRefusal
+from hvgui.requests.core.needs import gap_of_vm, unread_warning
 from hvgui.requests.core.problems import Problem, Severity, warning
 
 _MIN_HOST_RESERVE_BYTES = GIB
@@ -77,6 +81,27 @@ def with_assumed_memory(
         return refusal
     question += " what it keeps for itself wasn't measured."
     return GuessedRefusal(refusal.code, refusal.message, refusal.remedy, instead=instead, question=question)
+
+
+def saved_memory_doubt(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    """Return the warning that a start depends on how much Dynamic Memory a VM was saved with.
+
+    Hyper-V doesn't tell that, so an import takes the startup memory.
+    """
+    settings = vm.memory.settings
+    if vm.state is not VmState.SAVED or vm.saved_bytes != settings.startup_bytes or not is_imported(cluster):
+        return None
+    room_bytes = cluster.free_bytes_on(vm.owner)
+    if cluster.profile.features.makes_room:
+        room_bytes += reclaimable_bytes(cluster, vm.owner)
+    if not settings.least_bytes <= room_bytes < settings.most_bytes:
+        return None
+    node = cluster.nodes[vm.owner].name
+    text = f"It isn't known whether {node} has the memory for {vm.name}, because its saved state's size wasn't read."
+    remedy = "Look at the size of its memory file first."
+    if vm.saved_bytes > room_bytes:
+        return GuessedRefusal("memory", text, remedy, instead=SmallerSavedState(vm.id))
+    return unread_warning(text, remedy, gap_of_vm(Topic.VM_MEMORY, vm), cause="memory")
 
 
 def _more_node_memory(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> Assumption | None:

@@ -21,7 +21,7 @@ from hvgui.cluster.rules.switches import inner_switches, lacking_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
-from hvgui.requests.checks.assumptions import with_assumed_memory
+from hvgui.requests.checks.assumptions import saved_memory_doubt, with_assumed_memory
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import rule_problems
 from hvgui.requests.checks.memory_files import start_room_problems
@@ -149,6 +149,8 @@ def _volumes(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume, ...]:
 
 def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
     """Check that there is enough memory. From 2012 on, VMs with dynamic memory may release some."""
+    if doubt := saved_memory_doubt(cluster, vm):
+        return (doubt,)
     free = cluster.free_bytes_on(node.id)
     needed_bytes = vm.memory_bytes
     if needed_bytes <= free:

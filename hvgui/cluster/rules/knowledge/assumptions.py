@@ -82,6 +82,19 @@ class SmallerVms(Assumption, frozen=True):
         return f"less memory is assigned to {names}"
 
 
+class SmallerSavedState(Assumption, frozen=True):
+    """A VM with Dynamic Memory was saved with its minimum."""
+
+    vm: VmId
+
+    def records(self, cluster: Cluster) -> Iterator[Assumed]:
+        vm = cluster.vms[self.vm]
+        yield replace(vm, saved_bytes=vm.memory.settings.least_bytes)
+
+    def clause(self, cluster: Cluster) -> str:
+        return f"{cluster.vms[self.vm].name} was saved with its minimum memory"
+
+
 class RunningVm(Assumption, frozen=True):
     """A VM is running."""
 

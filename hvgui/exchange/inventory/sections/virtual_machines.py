@@ -34,10 +34,11 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import Priority, ReadFault, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.rules.dynamic_memory import target_bytes
 from hvgui.cluster.rules.knowledge.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.exchange.building.workloads import KnownGuest, assumed_clients
 from hvgui.exchange.findings import Findings
@@ -192,7 +193,7 @@ class InventoryVms:
         settings = self._memory(vm, entry, name)
         assigned = 0
         if state.holds_memory:
-            assigned = entry.memory("MemoryAssigned") or settings.startup_bytes
+            assigned = entry.memory("MemoryAssigned") or self._unread_assigned_bytes(vm, entry, name, settings)
         processor = self._nodes.records[owner].processor
         booted = state not in (VmState.OFF, VmState.CRITICAL)
         is_assumed_off = self.assumed_off[-1:] == [vm]  # `_state` has just added it in that case.
@@ -426,6 +427,16 @@ class InventoryVms:
             buffer_percent=_DEFAULT_BUFFER_PERCENT if buffer is None else max(_MIN_BUFFER_PERCENT, buffer),
             weight=weight,
         )
+
+    def _unread_assigned_bytes(self, vm: VmId, entry: PsObject, name: str, settings: MemorySettings) -> int:
+        """With Dynamic Memory, a guest only has its startup memory while it boots."""
+        if not settings.dynamic:
+            return settings.startup_bytes
+        demand = entry.memory("MemoryDemand")
+        assigned = round(target_bytes(demand, settings) / MIB) * MIB if demand else settings.startup_bytes
+        self._findings.assumed(f"The VM's assigned memory isn't specified. {format_bytes(assigned)} was assumed.", name)
+        self._findings.came_from(Input.VM_MEMORY, vm, Origin(Source.ASSUMED, "the inventory lacks what is assigned"))
+        return assigned
 
     def _vcpus(self, vm: VmId, entry: PsObject, name: str) -> int:
         count = entry.count("ProcessorCount", most=10_000) or entry.child("Processor").count("Count", most=10_000)
