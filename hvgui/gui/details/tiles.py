@@ -26,6 +26,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.switches import vms_on_switch
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import (
@@ -37,11 +38,11 @@ from hvgui.cluster.values.units import (
 )
 from hvgui.gui.cards.card_style import box, faded
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.figures import is_sample_assumed
+from hvgui.gui.model.labels.figures import is_latency_assumed, is_sample_assumed
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import lacking_nodes, switch_of
 from hvgui.gui.model.labels.nodes import is_load_unknown
-from hvgui.gui.model.labels.sources import SourceMark, mark_of
+from hvgui.gui.model.labels.sources import SourceMark, mark_of_sample
 from hvgui.gui.model.labels.states import count_or_dash, part_of, percent, rate_or_dash
 from hvgui.gui.model.labels.storage import coordinator_text
 from hvgui.gui.model.labels.vms import node_name
@@ -163,7 +164,7 @@ def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
             by_input[Input.MEMORY_DEMAND] = ValueTile(tr("Assigned memory"), format_bytes(vm.assigned_bytes))
         return tuple(by_input.values())
     cluster = cluster_view.cluster
-    tagged = {what: replace(tile, mark=mark_of(cluster, what, vm)) for what, tile in by_input.items()}
+    tagged = {what: replace(tile, mark=mark_of_sample(cluster, what, vm)) for what, tile in by_input.items()}
     tagged[Input.MEMORY_DEMAND] = tagged[Input.MEMORY_DEMAND].marked(rests_on_stand_in(cluster, vm, *MEMORY_DEMAND))
     return tuple(tagged.values())
 
@@ -212,7 +213,7 @@ def _storage_or_network(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile,
             is_assumed = rests_on_stand_in(cluster, san, Input.STORAGE_SPEED)
             return (
                 ValueTile(tr("Bandwidth"), format_rate(san.bytes_per_second)).marked(is_assumed),
-                ValueTile(tr("Latency"), latency_text(san.latency_seconds)).marked(is_assumed),
+                ValueTile(tr("Latency"), latency_text(san.latency_seconds)).marked(is_imported(cluster)),
                 ValueTile(tr("Operations"), tr("{iops} per second", iops=f"{san.iops:,.0f}")).marked(is_assumed),
                 _state_tile(cluster, ref),
             )
@@ -222,13 +223,13 @@ def _storage_or_network(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile,
             latency = sampled(cluster_view, "lun_latency_seconds", lun.id)
             iops = count_or_dash(sampled(cluster_view, "lun_iops", lun.id))
             is_size_assumed = rests_on_stand_in(cluster, lun, Input.VOLUME_SIZE)
-            is_speed_assumed = is_sample_assumed(cluster, cluster.sans[lun.san], Input.STORAGE_SPEED)
+            latency_figure = format_seconds(latency) if latency > 0 else "–"
             return (
                 _state_tile(cluster, ref),
                 ValueTile(tr("Owner node"), owner),
                 ValueTile(tr("Capacity"), format_bytes(lun.size_bytes)).marked(is_size_assumed),
                 ValueTile(tr("IOPS"), iops).marked(is_sample_assumed(cluster, lun, Input.DISK_LOAD)),
-                ValueTile(tr("Latency"), format_seconds(latency) if latency > 0 else "–").marked(is_speed_assumed),
+                ValueTile(tr("Latency"), latency_figure).marked(is_latency_assumed(cluster)),
             )
         case _:
             return _switch_or_link(cluster, ref)
@@ -276,7 +277,7 @@ def _switch_or_link(cluster: Cluster, ref: Ref) -> tuple[ValueTile, ...]:
         return (
             _state_tile(cluster, ref),
             ValueTile(tr("Speed"), format_link_speed(link.bytes_per_second)).marked(is_assumed),
-            ValueTile(tr("Latency"), latency_text(link.latency_seconds)),
+            ValueTile(tr("Latency"), latency_text(link.latency_seconds)).marked(is_imported(cluster)),
             ValueTile(tr("Address"), link.address or "–"),
         )
     return ()

@@ -33,7 +33,7 @@ from hvgui.gui.graphs.metric_history import StoredMetrics
 from hvgui.gui.graphs.migration_drawing import blackout_bands, draw_stream, series_of, stream_style
 from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle, ShadedBand
 from hvgui.gui.graphs.ring_buffers import Series
-from hvgui.gui.model.labels.figures import is_sample_assumed
+from hvgui.gui.model.labels.figures import is_latency_assumed, is_sample_assumed
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, vbox
@@ -243,8 +243,7 @@ class StoragePanel(MetricsPanel):
         self.rate = self.add_chart(ChartStyle(tr("Throughput"), Quantity.RATE, usual_lines(*rates)))
         latency = ChartStyle(tr("Latency"), Quantity.LATENCY, (LineStyle(tr("Latency per operation"), ColorRole.MAIN),))
         self.latency = self.add_chart(latency)
-        sans = bridge.cluster.sans.values()
-        self.latency.mark_as_assumed(any(rests_on_stand_in(bridge.cluster, san, Input.STORAGE_SPEED) for san in sans))
+        self.latency.mark_as_assumed(is_latency_assumed(bridge.cluster))
         self.charts.offer(self.latency, is_offered=not self.is_measured)
         self._record = record
 

@@ -16,7 +16,9 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.model.labels.vms import guest_system, is_last_known
 from hvgui.gui.style.translate import tr
@@ -163,7 +165,10 @@ def _iops(view: ClusterView, vm: VirtualMachine) -> FactValue:
     iops = metric_value(view.sample.vm_iops, vm.id)
     if iops < 0:
         return _unknown()
-    return FactValue(f"{iops:,.0f}", iops)
+    text = f"{iops:,.0f}"
+    if view.bridge.following is None and is_imported(view.cluster):
+        text = tr("{figure} (simulated)", figure=text)  # It stands among facts that were read.
+    return FactValue(text, iops)
 
 
 def _latency(view: ClusterView, vm: VirtualMachine) -> FactValue:
@@ -174,7 +179,8 @@ def _latency(view: ClusterView, vm: VirtualMachine) -> FactValue:
     seconds = disk_latency_seconds(view.sample, vm.id)
     if seconds is None:
         return _unknown()
-    return FactValue(tr("{milliseconds} ms", milliseconds=f"{1000 * seconds:,.1f}"), seconds)
+    text = tr("{milliseconds} ms", milliseconds=f"{1000 * seconds:,.1f}")
+    return FactValue(marked(text, is_latency_assumed(view.cluster)), seconds)
 
 
 class VmFact(NamedTuple):

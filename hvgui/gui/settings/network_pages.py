@@ -14,7 +14,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.features.network.switch_dialogs import SwitchFields
-from hvgui.gui.model.labels.network import KIND_TEXTS, ROLE_TEXTS
+from hvgui.gui.model.labels.network import KIND_TEXTS, ROLE_TEXTS, is_host_vlan_unread
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.style.plain_text import without_mnemonic
@@ -149,6 +149,12 @@ class SwitchPage(SettingsPage[VirtualSwitch]):
 
     def shape(self) -> object:
         return self.first, len(self.cluster.nodes)
+
+    def unread_facts(self) -> list[str]:
+        names = super().unread_facts()
+        if self.records and is_host_vlan_unread(self.cluster, self.first):
+            names.append("the host's VLAN")
+        return names
 
     def _nodes_with(self, switch: VirtualSwitch) -> tuple[NodeId, ...]:
         return tuple(node for node in self.cluster.nodes if switch.is_on(node))

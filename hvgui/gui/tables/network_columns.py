@@ -17,6 +17,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.switches import vms_on_switch
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
@@ -165,7 +166,14 @@ LINK_TABLE = TableKind(
             format_link_speed,
             is_assumed=lambda view, link: rests_on_stand_in(view.cluster, link, Input.LINK_SPEED),
         ),
-        Number("latency", "Latency", lambda _, link: link.latency_seconds, 9, latency_text),
+        Number(
+            "latency",
+            "Latency",
+            lambda _, link: link.latency_seconds,
+            9,
+            latency_text,
+            is_assumed=lambda view, _: is_imported(view.cluster),
+        ),
         Column("address", "Address", lambda _, link: link.address, 14, tint=quiet),
         Column("adapter", "Adapter", lambda _, link: link.adapter, 14, tint=quiet),
     ),

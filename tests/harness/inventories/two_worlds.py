@@ -2,6 +2,9 @@
 
 All that was read is the same in both. So whatever they show differently rests on a stand-in, and must have the mark or
 say that it isn't known. Colors and ratings can't be marked, so they must not differ at all.
+
+A value can also be made up without being in that table: as the default of a record. So the second world changes those
+too. And a figure that is only simulated once a load is known needs an inventory that has one: `measured_loads`.
 """
 
 from __future__ import annotations
@@ -14,11 +17,24 @@ from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 from unittest import mock
 
+from msgspec import Struct
+from msgspec.structs import fields, replace
+
 from broken_chains import give_checkpoints
 from collected_inventories import collected_by
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.knowledge.figures import NOTE_BEGINNING
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
+from hvgui.cluster.values.ids import SanId
 from hvgui.cluster.values.units import GIB
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Silent
+from hvgui.exchange.inventory.imported import ImportedInventory
+from hvgui.lab.importing.finishing import finished
+from hvgui.lab.importing.inventory import import_inventory
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.corrections import CorrectSanSpeed
 from long_form import short_or_long
 from read_in_full import disk_entry, full_inventory, vm_in
 
@@ -47,8 +63,15 @@ OTHER_STAND_INS: dict[str, float] = {
 """The second world. Its values are far enough from the first to cross limits, so that ratings would change too."""
 STORAGE_SPEED = ("san_bytes_per_second_per_node", "san_iops")
 """No inventory has it. So an answer says once that it's assumed, and doesn't mark each time that follows from it."""
-IN_EVERY_IMPORT = (*STORAGE_SPEED, "demand_share")
+HARDWARE_DEFAULTS = "hardware defaults"
+"""Stands for all figures of hardware that an import leaves at the default of their record, such as latencies."""
+_HARDWARE = ("nodes", "networks", "links", "sans", "luns", "volumes", "paths", "node_drives")
+_INPUTS = ("bytes_per_second", "iops")
+IN_EVERY_IMPORT = (*STORAGE_SPEED, "demand_share", HARDWARE_DEFAULTS)
 """The same, with the demand of guests: Hyper-V needn't know it if their memory is static."""
+
+ENTERED_SPEED = CorrectSanSpeed(SanId(0), 900e6, 30_000.0)
+"""It takes away the marks of `STORAGE_SPEED`, which would hide what else is made up."""
 
 _SAYS_SO = re.compile(
     r"assum|unknown|(not|n't) (been |be )?(read|known|measured)|([\dB%s]|min| h)\?(?!\w)", re.IGNORECASE
@@ -110,8 +133,34 @@ def _only_in(own: list[Shown], other: list[Shown]) -> Iterator[Shown]:
 def other_stand_ins(keeping: Iterable[str] = ()) -> Iterator[None]:
     """Replace the table of stand-ins in this process, except for some."""
     replaced = {name: value for name, value in OTHER_STAND_INS.items() if name not in keeping}
-    with mock.patch.multiple(StandIns, **replaced):
+    with contextlib.ExitStack() as patches:
+        patches.enter_context(mock.patch.multiple(StandIns, **replaced))
+        if HARDWARE_DEFAULTS not in keeping:
+            patches.enter_context(mock.patch("hvgui.lab.importing.inventory.finished", _with_other_defaults))
         yield
+
+
+def _with_other_defaults(imported: ImportedInventory) -> ImportedInventory:
+    imported = finished(imported)
+    hardware = {kind: tuple(map(_with_larger_defaults, getattr(imported.record, kind))) for kind in _HARDWARE}
+    return replace(imported, record=replace(imported.record, **hardware))
+
+
+def _with_larger_defaults(record: Struct) -> Struct:
+    figures = (field for field in fields(record) if type(field.default) is float)
+    # Speeds are in the table. Another value would count as entered.
+    unread = (field for field in figures if getattr(record, field.name) == field.default and field.name not in _INPUTS)
+    return replace(record, **{field.name: 3 * field.default for field in unread})
+
+
+def record_of(inventory: Path, entered: Request | None = None) -> ClusterRecord:
+    """Return the cluster of an inventory, after a correction if there is one."""
+    record = import_inventory(inventory).record
+    if entered is None:
+        return record
+    world = new_world(record)
+    assert run.apply(world, entered, Silent()).accepted
+    return world.cluster.record()
 
 
 def in_both_worlds(
@@ -132,6 +181,19 @@ def _measured() -> Json:
     inventory = full_inventory()
     for vm in inventory["vms"]:
         vm.update(CpuPercent=20, MemoryDemand=vm["MemoryDemand"] or GIB)
+    return inventory
+
+
+def measured_loads() -> Json:
+    """All that a collector reads and measures is there, so each mark is for something that no inventory has."""
+    inventory = _measured()
+    traffic = {"ReadIops": 400, "WriteIops": 200, "ReadBytesPerSecond": 9e6, "WriteBytesPerSecond": 4e6}
+    inventory["samples"] = []
+    for host in inventory["hosts"]:
+        running = (vm for vm in inventory["vms"] if vm["State"] == "Running")
+        own = (vm for vm in running if vm["ComputerName"] == host["ComputerName"])
+        vms = [{"Id": vm["Id"], "NetworkBytesPerSecond": 2e6, **traffic} for vm in own]
+        inventory["samples"].append({"ComputerName": host["ComputerName"], "Seconds": 30, "VMs": vms})
     return inventory
 
 
@@ -224,6 +286,7 @@ PARTIAL_INVENTORIES: dict[str, Callable[[], Json]] = {
     "pool": unread_pool,
     "node sizes": unread_node_sizes,
     "old collector": lambda: collected_by("0.2"),
+    "measured loads": measured_loads,
 }
 SWEPT_INVENTORIES = short_or_long(["storage and loads", "node", "vm sizes"], list(PARTIAL_INVENTORIES))
 """Those for which the slow tests open everything. To simulate a pool takes twice as long as any other."""

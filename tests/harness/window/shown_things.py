@@ -37,10 +37,10 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.style.theme import colors
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.source_tag import SourceTag
-from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.running.session import Session
+from hvgui.requests.core.request import Request
 from lockstep import LockstepBot
-from two_worlds import Shown, sentences
+from two_worlds import Shown, record_of, sentences
 
 _TEXT_ROLES = (Qt.ItemDataRole.DisplayRole, Qt.ItemDataRole.ToolTipRole, Qt.ItemDataRole.AccessibleTextRole)
 _FIGURE = re.compile(r"(?<![\w.])\d")
@@ -49,10 +49,12 @@ _SVG_TEXT = "{http://www.w3.org/2000/svg}text"
 
 
 @contextlib.contextmanager
-def window_on(qtbot: LockstepBot, application: QApplication, inventory: Path) -> Iterator[Application]:
+def window_on(
+    qtbot: LockstepBot, application: QApplication, inventory: Path, entered: Request | None = None
+) -> Iterator[Application]:
     """Open the lab of an inventory, paused. Both worlds get the same file name, one after the other."""
     path = inventory.with_suffix(".hvlab")
-    Session.new(import_inventory(inventory).record, path=path).close()
+    Session.new(record_of(inventory, entered), path=path).close()
     app = Application(application)
     try:
         app.open_first(str(path))

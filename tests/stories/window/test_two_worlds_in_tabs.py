@@ -18,15 +18,18 @@ from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.lab.workers.pacing import DutyCycle
+from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from lockstep import LockstepBot
 from shown_things import shown_in, window_on
 from two_worlds import (
+    ENTERED_SPEED,
     PARTIAL_INVENTORIES,
     SWEPT_INVENTORIES,
     Json,
     Shown,
     in_both_worlds,
+    measured_loads,
     under_note,
     unmarked_differences,
 )
@@ -84,9 +87,10 @@ def _faults(
     folder: Path,
     kinds: Collection[Kind],
     keeping: Collection[str] = (),
+    entered: Request | None = None,
 ) -> list[str]:
     def look(path: Path) -> list[Shown]:
-        with window_on(qtbot, application, path) as app:
+        with window_on(qtbot, application, path, entered) as app:
             refs = [ref for ref in _objects(cluster_of(app)) if ref.kind in kinds]
             in_tabs = [shown for ref in refs for shown in _in_tabs(qtbot, app, ref)]
             return in_tabs + shown_in(app.window, "window", without=app.window.panes.page)
@@ -109,6 +113,15 @@ def test_every_tab_marks_what_rests_on_a_stand_in(
     # What guests with static memory use of it is never marked, and there it moves a long patch night by a minute.
     keeping = ("demand_share",) if name == "old collector" else ()
     faults = _faults(qtbot, styled_application, PARTIAL_INVENTORIES[name](), tmp_path, PAGES, keeping)
+    assert not faults, "\n".join(faults)
+
+
+@pytest.mark.thorough
+def test_tabs_mark_what_stays_made_up_after_the_speed_of_storage_is_entered(
+    qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path
+) -> None:
+    kinds = (Kind.VM, Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.LINK)
+    faults = _faults(qtbot, styled_application, measured_loads(), tmp_path, kinds, entered=ENTERED_SPEED)
     assert not faults, "\n".join(faults)
 
 

@@ -21,6 +21,11 @@ def is_sample_assumed(cluster: Cluster, record: object, *inputs: Input) -> bool:
     return rests_on_stand_in(cluster, record, *inputs)
 
 
+def is_latency_assumed(cluster: Cluster) -> bool:
+    """Return whether the latency of disks is made up. No inventory has it, and an entered speed doesn't tell it."""
+    return is_simulated() and is_imported(cluster)
+
+
 def is_task_assumed(cluster: Cluster, task: Task | Operation) -> bool:
     """Return whether the sizes and times of a task rest on a stand-in. Those of a real task are measured."""
     return is_simulated() and isinstance(task, Task) and is_imported(cluster) and copies_stand_in(cluster, task)

@@ -13,6 +13,7 @@ from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.marks import marked
 from hvgui.gui.model.objects import Ref, record_of
 from hvgui.gui.model.terms import is_simulated
@@ -134,6 +135,11 @@ def connections_of(cluster: Cluster, vm: VirtualMachine) -> str:
     return "; ".join(dict.fromkeys(connection_text(cluster, adapter) for adapter in vm.adapters))
 
 
+def is_host_vlan_unread(cluster: Cluster, switch: VirtualSwitch) -> bool:
+    """Return whether the host's adapter on a switch may be in a VLAN after all. The collector doesn't read that."""
+    return is_imported(cluster) and not switch.host_vlan and switch.kind is not SwitchKind.PRIVATE
+
+
 def switch_rows(cluster: Cluster, switch: VirtualSwitch) -> tuple[tuple[str, str], ...]:
     """Return the switch's settings with captions."""
     rows = [(tr("Connection type"), tr(KIND_TEXTS[switch.kind]))]
@@ -143,7 +149,9 @@ def switch_rows(cluster: Cluster, switch: VirtualSwitch) -> tuple[tuple[str, str
             (tr("Physical adapters"), ", ".join(switch.team) or tr("The adapter of each node on this network")),
             (tr("Shared with the host"), tr("Yes") if switch.host_shares else tr("No")),
         ]
-    if switch.kind is not SwitchKind.PRIVATE:
+    if is_host_vlan_unread(cluster, switch):
+        rows.append((tr("Host VLAN"), tr("Not read")))
+    elif switch.kind is not SwitchKind.PRIVATE:
         rows.append((tr("Host VLAN"), str(switch.host_vlan) if switch.host_vlan else tr("Untagged")))
     lacking = lacking_nodes(cluster, switch)
     if lacking:

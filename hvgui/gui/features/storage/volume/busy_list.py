@@ -11,6 +11,7 @@ from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_rate, format_seconds
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
@@ -48,12 +49,17 @@ class BusyList(PaintedChart):
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.rows: tuple[BusyRow, ...] = ()
         self.when_empty = ""
+        self._is_latency_assumed = False
 
-    def show_rows(self, rows: tuple[BusyRow, ...], when_empty: str) -> None:
+    def show_rows(self, rows: tuple[BusyRow, ...], when_empty: str, *, is_latency_assumed: bool = False) -> None:
         """Draw these rows, or else the text."""
         self.rows = rows
         self.when_empty = when_empty
+        self._is_latency_assumed = is_latency_assumed
         self.show_change()
+
+    def _text(self, column: _FigureColumn, row: BusyRow) -> str:
+        return marked(column.text(row), column is _LATENCY and self._is_latency_assumed)
 
     def minimumSizeHint(self) -> QSize:
         return QSize(260, (BUSIEST + 2) * (self.inks.line + 3))
@@ -68,7 +74,8 @@ class BusyList(PaintedChart):
             return [PictureSpot(QRectF(self.rect()), self.when_empty)]
         spots = []
         for number, row in enumerate(self.rows):
-            figures = ", ".join(f"{tr(column.title)} {column.text(row)}" for column in _COLUMNS if column.text(row))
+            columns = (column for column in _COLUMNS if column.text(row))
+            figures = ", ".join(f"{tr(column.title)} {self._text(column, row)}" for column in columns)
             spot = PictureSpot(self._row_rect(number), f"{row.name}: {figures}.")
             if row.vm is not None:
                 spot = spot._replace(ref=vm_ref(row.vm))
@@ -107,7 +114,8 @@ class BusyList(PaintedChart):
             color = inks.text
             if column is _LATENCY and row.is_redirected:
                 color = inks.tone(Rating.WARNING)
-            write(painter, QRectF(left, rect.top(), width, rect.height()), column.text(row), inks.body, color, RIGHT)
+            text = with_short_marks(self._text(column, row))
+            write(painter, QRectF(left, rect.top(), width, rect.height()), text, inks.body, color, RIGHT)
 
     def _paint_bar(self, painter: QPainter, bar: QRectF, row: BusyRow) -> None:
         highest_iops = max(other.iops for other in self.rows if other.vm is not None)

@@ -33,6 +33,7 @@ from hvgui.gui.graphs.card_lines import (
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
@@ -133,7 +134,9 @@ class VolumeGraphs(QWidget):
         card.show_graph(tr("Free space"), figure, card_points(times, free_bytes, MIN_CARD_SECONDS, volume.size_bytes))
 
     def _show_load(self, card: GraphCard, source: _GraphSource, times: Series, values: Series) -> None:
+        title = tr(source.title)
         if source.quantity is Quantity.LATENCY:
+            title = marked(title, is_latency_assumed(self._bridge.cluster))
             # 0 stands for storage that no node can access.
             values = np.where(values > 0.0, values, np.nan)
         figure = latest_text(source.quantity, values)
@@ -141,4 +144,4 @@ class VolumeGraphs(QWidget):
         tone = source.tone
         if not top:
             tone = Ink.MUTED
-        card.show_graph(tr(source.title), figure, card_points(times, values, MIN_CARD_SECONDS, top), tone)
+        card.show_graph(title, figure, card_points(times, values, MIN_CARD_SECONDS, top), tone)

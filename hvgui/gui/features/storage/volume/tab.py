@@ -20,6 +20,7 @@ from hvgui.gui.features.storage.volume.graphs import VolumeGraphs
 from hvgui.gui.features.storage.volume.traffic import StorageTraffic, TrafficMeter
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.model.scheduling import timer
@@ -152,7 +153,7 @@ class VolumeTab(QScrollArea):
         when_empty = tr("No running VM is stored here.")
         if count:
             when_empty = tr("The disk load of its VMs wasn't measured.")
-        self.busy_list.show_rows(traffic.rows, when_empty)
+        self.busy_list.show_rows(traffic.rows, when_empty, is_latency_assumed=is_latency_assumed(self._view.cluster))
         self._unmeasured.setText(counted(count, "{count} VM wasn't measured", "{count} VMs weren't measured"))
         self._unmeasured.setVisible(bool(count and traffic.rows))
 
