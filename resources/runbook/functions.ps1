@@ -240,6 +240,14 @@ function Complete-Step {
     Save-Progress
 }
 
+function Start-Timing { $script:timingBegan = Get-Date }
+
+function Stop-Timing([string] $Job) {
+    # hvgui learns the speed of the storage from this entry. A repeated step may have found its work half done.
+    if ($isRepeated) { return }
+    Write-Entry "Timed: $([long] (1000 * (Get-SecondsSince $script:timingBegan))) ms | $Job"
+}
+
 function Get-SecondsSince($Moment) {
     # The clocks change in the nights in which clusters are maintained.
     ((Get-Date).ToUniversalTime() - $Moment.ToUniversalTime()).TotalSeconds

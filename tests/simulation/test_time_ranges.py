@@ -202,6 +202,91 @@ def test_measured_storage_migration_narrows_the_range_by_itself(lab: Lab) -> Non
     assert moved(Lab(learned))[0].time_range.ends_seconds == pytest.approx((600 / 1.3, 600 * 1.3), rel=0.01)
 
 
+def test_storage_migration_beside_another_job_teaches_nothing(lab: Lab) -> None:
+    guid = next(vm.guid.lower() for vm in lab.vms if vm.name == "ERP")
+    job = JobOutcome(600_000, TaskKind.STORAGE_MIGRATION, guid, "ERP", "", "", 0, TaskState.SUCCEEDED, at_once=1.5)
+    record = lab.world.cluster.record()
+    assert with_measured_copies(record, [job]) is record
+
+
+def fixed_disk(lab: Lab, size: str = "20 GB", volume: str = "Volume1"):
+    return lab.forecast("add-disks", vm="ERP", disks=[{**FIXED_DISK[0], "size": size, "volume": volume}]).time_range
+
+
+@pytest.mark.parametrize("has_odx", [None, True, False])
+@pytest.mark.parametrize("seconds", [1000, 10])
+def test_timed_zeros_beat_all_that_was_entered(lab: Lab, seconds: int, has_odx: bool | None) -> None:
+    if has_odx is not None:
+        lab.ask("set-odx", san="SAN", supported=has_odx)
+    lab.ask("enter-copy-time", san="SAN", size="100 GB", took="10 min")
+    lab.ask("enter-job-time", volume="Volume1", job="zeros", size="40 GB", took=f"{2 * seconds} s")
+    time_range = fixed_disk(lab)
+    assert (time_range.guess, time_range.depends_on_odx) == (Guess.TIMED_JOBS, False)
+    assert time_range.seconds == pytest.approx(seconds, rel=0.01)
+    assert time_range.ends_seconds == pytest.approx((0.7 * seconds, 1.75 * seconds), rel=0.01)
+
+
+def test_timed_job_says_nothing_about_another_route(lab: Lab) -> None:
+    other_volume = lab.volumes[1].name
+    before = (moved(lab)[0].time_range.ends_seconds, fixed_disk(lab, volume=other_volume).ends_seconds)
+    lab.ask("enter-job-time", volume="Volume1", job="zeros", size="20 GB", took="5 s")
+    assert (moved(lab)[0].time_range.ends_seconds, fixed_disk(lab, volume=other_volume).ends_seconds) == before
+    lab.ask("enter-job-time", volume=other_volume, job="import", size="20 GB", took="5 min")
+    assert fixed_disk(lab, volume=other_volume).ends_seconds == before[1]
+
+
+@pytest.mark.parametrize(("took", "is_too_wide"), [("20 s", False), ("2 s", True)])
+def test_job_of_another_size_says_less_and_a_short_one_nothing(lab: Lab, took: str, is_too_wide: bool) -> None:
+    lab.ask("enter-job-time", volume="Volume1", job="zeros", size="2 GB", took=took)
+    time_range = fixed_disk(lab)
+    assert time_range.high_seconds > 7 * time_range.low_seconds
+    assert time_range.is_too_wide is is_too_wide
+
+
+def test_earlier_copy_allows_for_faster_zeros_and_for_the_export_before_a_clone(lab: Lab) -> None:
+    lab.ask("set-odx", san="SAN", supported=False)
+    lab.ask("enter-copy-time", san="SAN", size="20 GB", took="200 s")
+    assert fixed_disk(lab).ends_seconds == pytest.approx((100 / 1.3, 200 * 1.3), rel=0.01)
+    clone = lab.forecast("clone-vm", vm="SPARE", name="NEW").time_range
+    assert clone.high_seconds > 2 * clone.seconds
+
+
+@pytest.mark.parametrize(
+    ("values", "code"),
+    [({"size": "10 MB"}, "size"), ({"took": "0 s"}, "time"), ({"job": "move"}, "source"), ({"source": "V"}, "source")],
+)
+def test_implausible_job_is_refused(lab: Lab, values: dict[str, str], code: str) -> None:
+    entered = {"volume": "Volume1", "job": "zeros", "size": "20 GB", "took": "1 min"} | values
+    assert [problem.code for problem in lab.forecast("enter-job-time", **entered).problems] == [code]
+
+
+def test_timed_job_outlasts_saving_and_a_new_reading_but_not_an_entered_speed(lab: Lab, tmp_path) -> None:
+    newer = lab.world.cluster.record()
+    lab.ask("enter-job-time", volume="Volume1", job="zeros", size="20 GB", took="5 min")
+    (job,) = lab.world.cluster.sans[0].timed_jobs
+    lab.save(tmp_path / "timed.hvlab")
+    assert Lab.load(tmp_path / "timed.hvlab").world.cluster.sans[0].timed_jobs == (job,)
+    assert with_lab_settings(newer, lab.world.cluster.record()).sans[0].timed_jobs == (job,)
+    lab.ask("correct-san-speed", san="SAN", speed="1500 MB/s")
+    assert lab.world.cluster.sans[0].timed_jobs == ()
+
+
+@pytest.mark.thorough
+def test_merge_has_a_range(lab: Lab) -> None:
+    lab.ask("take-snapshot", vm="ERP")
+    lab.run_until_idle()
+    record = lab.world.cluster.record()
+    erp = next(vm for vm in record.vms if vm.name == "ERP")
+    grown = replace(erp, disks=tuple(replace(disk, file_bytes=10 * GIB) for disk in erp.disks))
+    lab = Lab(replace(record, vms=tuple(grown if vm is erp else vm for vm in record.vms)))
+    checkpoint = erp.snapshots[-1]
+    answer = lab.forecast("delete-snapshot", vm="ERP", snapshot=checkpoint.id)
+    merge = answer.snapshots
+    assert merge.merge_range.high_seconds == pytest.approx(merge.merge_bytes / 25e6, rel=0.01)
+    assert f"take {merge.merge_range.text}" in answer.message
+    assert answer.message.count(merge.merge_range.doubt) == 1
+
+
 @pytest.mark.thorough
 def test_plan_fits_its_window_only_if_its_slow_end_does(lab: Lab) -> None:
     def planned(minutes: int):

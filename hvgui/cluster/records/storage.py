@@ -136,6 +136,40 @@ class DetachedDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return self.disk.key
 
 
+class StorageJob(enum.Enum):
+    """The kinds of work on files whose speeds say little about each other."""
+
+    ZEROS = "zeros"
+    """Creating or expanding a fixed disk."""
+    IMPORT = "import"
+    CLONE = "clone"
+    """On a real cluster, this is an export and then an import."""
+    MOVE = "move"
+
+
+class StorageRoute(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What a job does, and where. It has the names of volumes, because their IDs differ between readings."""
+
+    job: StorageJob
+    volume: str
+    source: str = ""
+    """The volumes that are read. Empty: none, or the folder of an export."""
+
+
+class TimedJob(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A job with known bytes, and how long it took on the real cluster while no other one ran."""
+
+    route: StorageRoute
+    size_bytes: int
+    seconds: float = 0.0
+    """0: it's yet to be timed."""
+
+    @property
+    def bytes_per_second(self) -> float:
+        """Return its speed."""
+        return self.size_bytes / self.seconds
+
+
 class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A storage system with iSCSI or Fibre Channel. All nodes with a path to it share it."""
 
@@ -165,6 +199,8 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """
     copy_speeds: tuple[float, ...] = ()
     """The bytes per second of earlier copies on the real storage, which were measured or entered."""
+    timed_jobs: tuple[TimedJob, ...] = ()
+    """The oldest first. Each only counts for its own route, and there it beats `copy_speeds` and `odx`."""
 
     @property
     def place(self) -> str:

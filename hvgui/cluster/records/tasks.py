@@ -12,7 +12,7 @@ import enum
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.records.storage import DiskKind, Slot, VirtualDisk
+from hvgui.cluster.records.storage import DiskKind, Slot, StorageRoute, VirtualDisk
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
 
@@ -46,6 +46,12 @@ class TaskKind(enum.Enum):
     def is_migration(self) -> bool:
         """Return whether the task moves the VM to another owner."""
         return self._value_ in ("live-migrate", "quick-migrate", "move")  # by value, which is quicker
+
+    @property
+    def writes_disks(self) -> bool:
+        """Return whether the task can keep the storage busy for long, and so slow down another such task."""
+        changes_files = (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK, TaskKind.MERGE, TaskKind.STORAGE_MIGRATION)
+        return self.creates_vm or self in changes_files
 
     @property
     def creates_vm(self) -> bool:
@@ -176,6 +182,9 @@ class Guess(enum.Enum):
     FILE_SIZE = "file size"
     OWN_RECORD = "own record"
     """The speeds are known, but the VM's own last migrations were worse."""
+    TIMED_JOBS = "timed jobs"
+    TIMED_IMPORTS = "timed imports"
+    """Nothing says whether their exports were stored where this one is."""
 
 
 class StorageWork(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -190,6 +199,10 @@ class StorageWork(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     volume: VolumeId | None = None
     unread_bytes: int = 0
     """How much more it can be, because the size of a file wasn't read. Only the slow end counts that."""
+    route: StorageRoute | None = None
+    """None: it's not a kind of work that is timed on a real cluster."""
+    depends_on_odx: bool = False
+    """Whether knowing about ODX would narrow it."""
 
 
 class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

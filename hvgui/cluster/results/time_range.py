@@ -23,7 +23,10 @@ _DOUBTS = {
     Guess.MIGRATION_SPEED: "The speed of live migration isn't known.",
     Guess.LINK_SPEED: "The speed of the network wasn't read.",
     Guess.FILE_SIZE: "The size of a disk file wasn't read.",
+    Guess.TIMED_JOBS: "The speed is that of earlier jobs of this kind on {storage}.",
+    Guess.TIMED_IMPORTS: "The speed is that of earlier imports to {storage}. An export elsewhere may be slower.",
 }
+_MAX_HEADLINE_FACTOR = 10.0
 
 
 class TimeRange(msgspec.Struct, frozen=True, gc=False):
@@ -50,6 +53,13 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
     record_seconds: float = 0.0
     """What such records add to the slow end."""
     record_blackout_seconds: float = 0.0
+    depends_on_odx: bool = False
+    """Whether knowing about ODX would narrow it."""
+
+    @property
+    def is_too_wide(self) -> bool:
+        """Return whether so little is known of the storage that the window doesn't lead with this time."""
+        return bool(self.storage) and self.high_seconds > _MAX_HEADLINE_FACTOR * self.low_seconds
 
     def of_step(self, step_seconds: float) -> tuple[float, float]:
         """Return the ends of a part of the duration, which is as much faster or slower."""
@@ -88,6 +98,13 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
             return (self.record,)
         guess = _DOUBTS[self.guess].format(storage=self.storage)
         return (self.record, guess) if self.record else (guess,)
+
+    @property
+    def explanation(self) -> str:
+        """Return the doubt, with the range itself if no headline has it."""
+        if not self.is_too_wide:
+            return self.doubt
+        return f"{self.doubt.removesuffix('.')}, so this may take {self.text}."
 
 
 def format_time_range(low_seconds: float, high_seconds: float) -> str:

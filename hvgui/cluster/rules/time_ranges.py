@@ -10,17 +10,19 @@ import enum
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.network import GIGABIT, Link
 from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.cluster.records.storage import FileSystem, San, VirtualDisk
+from hvgui.cluster.records.storage import FileSystem, San, StorageJob, StorageRoute, VirtualDisk
 from hvgui.cluster.records.tasks import Guess, StorageWork, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.balance_plan import PlannedMove
-from hvgui.cluster.results.time_range import TimeRange, format_time_range
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules import offloading
 from hvgui.cluster.rules.copy_speeds import san_of, speeds_without_odx
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -29,6 +31,7 @@ from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.offloading import Offload
 from hvgui.cluster.rules.own_record import ForecastMove, with_own_records
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.timed_jobs import TimedPace
 from hvgui.cluster.values.units import format_link_speed, in_seconds
 
 _SLOWEST_COPY, _FASTEST_COPY = 25e6, 600e6
@@ -45,6 +48,8 @@ _FEW_COPIES = 3
 _MARGIN_OF_FEW = 1.3
 _MARGIN_OF_MANY = 1.15
 """By how much the next job may lie outside the earlier copies. An estimate."""
+_ZEROS_FASTER = 2.0
+"""A copy also has to read, so zeros can be written so much faster."""
 MIGRATION_FACTOR = 1.5
 """The model is within this factor of all published live migrations."""
 _UNMEASURED_MIGRATION_FACTOR = 2.0
@@ -92,7 +97,13 @@ class _Part(NamedTuple):
 
 
 def storage_work(
-    cluster: Cluster, kind: WorkKind, file: VirtualDisk, size_bytes: int, offload: Offload, unread_bytes: int = 0
+    cluster: Cluster,
+    kind: WorkKind,
+    file: VirtualDisk,
+    size_bytes: int,
+    offload: Offload,
+    unread_bytes: int = 0,
+    route: StorageRoute | None = None,
 ) -> StorageWork | None:
     """Return how long work on a file, or beside it, may take. None: the simulation's time rests on no guess.
 
@@ -105,8 +116,11 @@ def storage_work(
         return None
     san = san_of(cluster, file)
     slow, fast, guess = _speeds(cluster, san, kind, offload)
+    if guess is Guess.EARLIER_COPIES and route is not None and route.job is StorageJob.CLONE:
+        slow /= 2  # The lab copies the files once, but the real cluster exports them and imports them.
     low_seconds = size_bytes / fast
-    if san is not None and (odx_seconds := _seconds_if_unknown_odx(cluster, kind, file, san, size_bytes)) is not None:
+    odx_seconds = None if san is None else _seconds_if_unknown_odx(cluster, kind, file, san, size_bytes)
+    if odx_seconds is not None:
         low_seconds = min(low_seconds, odx_seconds)
         guess = guess if guess is Guess.STORAGE_SPEED else Guess.ODX
     if refs_seconds is not None:
@@ -119,16 +133,34 @@ def storage_work(
         return None
     high_seconds = (size_bytes + unread_bytes) / slow
     san_id = None if san is None else san.id
-    return StorageWork(size_bytes, low_seconds, high_seconds, guess, san_id, file.volume, unread_bytes)
+    depends_on_odx = odx_seconds is not None
+    return StorageWork(
+        size_bytes, low_seconds, high_seconds, guess, san_id, file.volume, unread_bytes, route, depends_on_odx
+    )
 
 
-def copy_time_text(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return how long the real cluster may take to copy the files of a VM, such as for an export.
+def timed_work(
+    cluster: Cluster, file: VirtualDisk, unread_bytes: int, route: StorageRoute, pace: TimedPace
+) -> StorageWork:
+    """Return how long writing a file may take, on a route on which earlier jobs were timed."""
+    guess = Guess.TIMED_IMPORTS if route.job is StorageJob.IMPORT else Guess.TIMED_JOBS
+    if unread_bytes:
+        guess = Guess.FILE_SIZE
+    san = san_of(cluster, file)
+    san_id = None if san is None else san.id
+    low_seconds = file.file_bytes / pace.fast
+    high_seconds = (file.file_bytes + unread_bytes) / pace.slow
+    return StorageWork(file.file_bytes, low_seconds, high_seconds, guess, san_id, file.volume, unread_bytes, route)
 
-    Empty: the time rests on no guess.
-    """
-    work = copy_work(cluster, vm)
-    return "" if work is None else format_time_range(work.low_seconds, work.high_seconds)
+
+def copy_range(cluster: Cluster, vms: Iterable[VirtualMachine]) -> TimeRange | None:
+    """Return how long the real cluster may take to copy the files of VMs, such as for an export. None: no guess."""
+    works = [work for vm in vms if (work := copy_work(cluster, vm)) is not None]
+    if not works:
+        return None
+    low_seconds = sum(work.low_seconds for work in works)
+    high_seconds = sum(work.high_seconds for work in works)
+    return _about_storage(cluster, TimeRange(low_seconds, low_seconds, high_seconds, _widest(works).guess), works)
 
 
 def copy_work(cluster: Cluster, vm: VirtualMachine) -> StorageWork | None:
@@ -147,7 +179,8 @@ def _speeds(cluster: Cluster, san: San | None, kind: WorkKind, offload: Offload)
     if san.copy_speeds:
         speeds = speeds_without_odx(san)
         margin = _MARGIN_OF_FEW if len(speeds) < _FEW_COPIES else _MARGIN_OF_MANY
-        return _Speeds(gain * min(speeds) / margin, gain * max(speeds) * margin, Guess.EARLIER_COPIES)
+        fastest = max(speeds) * _ZEROS_FASTER if kind is WorkKind.ZEROS else max(speeds)
+        return _Speeds(gain * min(speeds) / margin, gain * fastest * margin, Guess.EARLIER_COPIES)
     if source_of(cluster, Input.STORAGE_SPEED, san).is_known:
         return _Speeds(gain * san.bytes_per_second, gain * san.bytes_per_second, None)
     if san.is_pool:
@@ -295,13 +328,23 @@ def _range_of_guesses(cluster: Cluster, ended: Sequence[Task], seconds: float) -
         return None
     guess = max(parts, key=lambda part: part.high_seconds - part.low_seconds).guess
     size_bytes = sum(work.size_bytes for work in works)
+    time_range = TimeRange(seconds, low_seconds, high_seconds, guess, size_bytes=size_bytes, is_assumed=is_assumed)
     if guess in (Guess.MIGRATION_SPEED, Guess.LINK_SPEED):
-        return TimeRange(seconds, low_seconds, high_seconds, guess, size_bytes=size_bytes, is_assumed=is_assumed)
-    work = _widest(works)
-    name = _storage_name(cluster, work)
-    unread_bytes = sum(work.unread_bytes for work in works)
-    return TimeRange(
-        seconds, low_seconds, high_seconds, guess, work.san, name, size_bytes, work.volume, unread_bytes, is_assumed
+        return time_range
+    return _about_storage(cluster, time_range, works)
+
+
+def _about_storage(cluster: Cluster, time_range: TimeRange, works: Sequence[StorageWork]) -> TimeRange:
+    """Return a range with the storage that its guess is about."""
+    widest = _widest(works)
+    return replace(
+        time_range,
+        san=widest.san,
+        storage=_storage_name(cluster, widest),
+        size_bytes=sum(work.size_bytes for work in works),
+        volume=widest.volume,
+        unread_bytes=sum(work.unread_bytes for work in works),
+        depends_on_odx=widest.depends_on_odx,
     )
 
 
@@ -332,11 +375,15 @@ def range_of_task(cluster: Cluster, task: Task) -> TimeRange | None:
 
 
 def _storage_name(cluster: Cluster, work: StorageWork) -> str:
-    if work.guess is Guess.FILE_SYSTEM and work.volume in cluster.volumes:
-        return cluster.volumes[work.volume].name
     if work.san is None:
         return "the node's own disk"
-    return cluster.sans[work.san].name
+    san = cluster.sans[work.san]
+    is_of_volume = work.guess in (Guess.FILE_SYSTEM, Guess.TIMED_JOBS, Guess.TIMED_IMPORTS)
+    # Once a job was timed, only the speed on other routes is unknown.
+    is_of_volume |= work.guess is Guess.STORAGE_SPEED and bool(san.timed_jobs)
+    if is_of_volume and work.volume in cluster.volumes:
+        return cluster.volumes[work.volume].name
+    return san.name
 
 
 def _widest(works: Sequence[StorageWork]) -> StorageWork:

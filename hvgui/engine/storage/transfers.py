@@ -13,13 +13,14 @@ from typing import TYPE_CHECKING, ClassVar
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.storage import DiskKind, LunUse, StorageJob, StorageRoute, VirtualDisk
 from hvgui.cluster.records.tasks import StorageWork
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.copy_speeds import job_bytes_per_second, san_of
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload
 from hvgui.cluster.rules.storage_access import Access, disk_access, max_bytes_per_second, volume_access
-from hvgui.cluster.rules.time_ranges import WorkKind, storage_work
+from hvgui.cluster.rules.time_ranges import WorkKind, storage_work, timed_work
+from hvgui.cluster.rules.timed_jobs import TimedPace, pace_of, route_of
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VolumeId
 from hvgui.engine.physics.bandwidth import FlowLinks
 from hvgui.engine.physics.migration_time import QuickPlan, plan_quick, saved_memory_bytes
@@ -102,16 +103,41 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
             return world.flows.sharing.rates[self.flow] * self.gain
         if self.now is None:
             return self.local_bytes_per_second
-        return self.offload(world, self.now).local_bytes_per_second(self.local_bytes_per_second)
+        return self.paced_offload(world, self.now).local_bytes_per_second(self.local_bytes_per_second)
 
     def offload(self, world: World, disk: VirtualDisk) -> Offload:
         """Return what the file system or the array does for a file by itself."""
         del world, disk
         return NO_OFFLOAD
 
+    def route(self, world: World, disk: VirtualDisk) -> StorageRoute | None:
+        """Return the route of a file. None: such work isn't timed on a real cluster."""
+        if self.work_kind is WorkKind.ZEROS:
+            return route_of(world.cluster, StorageJob.ZEROS, disk, ())
+        return None
+
+    def pace(self, world: World, disk: VirtualDisk) -> TimedPace | None:
+        """Return how fast earlier jobs on the route of a file were. None: none was timed."""
+        job_bytes = sum(file.file_bytes for file in self.files)
+        return pace_of(world.cluster, disk, self.route(world, disk), job_bytes)
+
+    def paced_offload(self, world: World, disk: VirtualDisk) -> Offload:
+        """Return `offload`, unless timed jobs have shown how fast this really is."""
+        pace = self.pace(world, disk)
+        return self.offload(world, disk) if pace is None else pace.as_offload(self.times_sent)
+
+    def storage_work(self, world: World, disk: VirtualDisk, kind: WorkKind) -> StorageWork | None:
+        """Return how long a file may take on the real cluster. None: its time rests on no guess."""
+        route = self.route(world, disk)
+        pace = self.pace(world, disk)
+        unread_bytes = self.unread_bytes(world, disk)
+        if route is not None and pace is not None:
+            return timed_work(world.cluster, disk, unread_bytes, route, pace)
+        return storage_work(world.cluster, kind, disk, disk.file_bytes, self.offload(world, disk), unread_bytes, route)
+
     def flow_links(self, world: World, disk: VirtualDisk) -> FlowLinks | None:
         """Return the links that a file's traffic uses. None: only the node's own disk."""
-        if self.offload(world, disk).is_inside_array:
+        if self.paced_offload(world, disk).is_inside_array:
             return _array_link(world, disk)
         return self.limiting_links(world, disk)
 
@@ -140,7 +166,9 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         # The speed of earlier copies counts each byte of a file once, also if it's both read and written.
         times_sent = max(1.0, self.bytes_of(disk) / max(1, disk.file_bytes))
         as_earlier = job_bytes_per_second(world.cluster, touched) * times_sent
-        offloaded = self.offload(world, disk).max_bytes_per_second
+        if self.pace(world, disk) is not None:
+            as_earlier = inf
+        offloaded = self.paced_offload(world, disk).max_bytes_per_second
         return min(self.most_rate(world, disk), with_latency, as_earlier, offloaded)
 
     def file_written(self, world: World, disk: VirtualDisk) -> None:
@@ -222,10 +250,7 @@ def write(world: World, procedure: FileWriting) -> None:
     task = world.cluster.tasks[procedure.task]
     world.cluster.put(replace(task, pass_number=procedure.written + 1, message=procedure.saying(disk)))
     if procedure.work_kind is not None:
-        offload = procedure.offload(world, disk)
-        unread_bytes = procedure.unread_bytes(world, disk)
-        work = storage_work(world.cluster, procedure.work_kind, disk, disk.file_bytes, offload, unread_bytes)
-        _note_work(world, procedure.task, work)
+        _note_work(world, procedure.task, procedure.storage_work(world, disk, procedure.work_kind))
     elif task.storage_work:
         # This part has a fixed time, which is added to both ends of the task's range.
         seconds = procedure.bytes_of(disk) / procedure.local_bytes_per_second
@@ -233,7 +258,7 @@ def write(world: World, procedure: FileWriting) -> None:
         world.cluster.put(replace(world.cluster.tasks[task.id], storage_work=(*task.storage_work, fixed)))
     links = procedure.flow_links(world, disk)
     if links is None:
-        rate = procedure.offload(world, disk).local_bytes_per_second(procedure.local_bytes_per_second)
+        rate = procedure.paced_offload(world, disk).local_bytes_per_second(procedure.local_bytes_per_second)
         keep_until(world, procedure, procedure.bytes_of(disk) / rate)
     else:
         _open_flow(world, procedure, disk, links, procedure.bytes_of(disk))
@@ -247,7 +272,7 @@ def _note_work(world: World, task_id: TaskId, work: StorageWork | None) -> None:
 
 
 def _open_flow(world: World, procedure: FileWriting, disk: VirtualDisk, links: FlowLinks, left_bytes: float) -> None:
-    gain = procedure.offload(world, disk).gain
+    gain = procedure.paced_offload(world, disk).gain
     flow = world.flows.open(procedure.task, links, procedure.cap(world, disk))
     world.flows.carry(flow, left_bytes / gain, world.now_ns)
     storage_io.share(world)

@@ -130,7 +130,10 @@ class JobOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
     sent_bytes: int = 0
     blackout_seconds: float | None = None
     at_once: float = 1.0
-    """The average number of migrations that left its node meanwhile, itself included."""
+    """The average number of migrations that left its node meanwhile, itself included.
+
+    For a job that writes disks, it's that of such jobs in the cluster.
+    """
     forecast: FixedForecast | None = None
     setup_seconds: float | None = None
     """The time until the first pass. None: too few readings have seen it."""

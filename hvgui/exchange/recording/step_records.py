@@ -6,6 +6,7 @@ import enum
 
 import msgspec
 
+from hvgui.cluster.records.storage import TimedJob
 from hvgui.cluster.records.vm_settings import MemorySettings
 
 
@@ -65,6 +66,7 @@ class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
     forecast_seconds: float = 0.0
     pasted: str = ""
     """The commands for a PowerShell that lacks hvgui's own functions."""
+    job_to_time: TimedJob | None = None
 
 
 class ScriptEnd(enum.Enum):
@@ -143,6 +145,8 @@ class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
     error: str = ""
     """The message of Windows or of the step's checks."""
     output: str = ""
+    timed_job: TimedJob | None = None
+    """How long it has written its disks, if it ran alone and was watched all the time."""
 
 
 StepRecord = SentStep | StepAnswer | StepEnd

@@ -14,6 +14,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.records.storage import TimedJob
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.results.time_range import format_time_range
 from hvgui.cluster.values.ids import VmId
@@ -86,6 +87,8 @@ class StepForecast(msgspec.Struct, frozen=True):
     """Whether its times rest on a stand-in for the size of a VM."""
     has_made_up_clients: bool = False
     """Whether `connections_lost` and `clients` rest on stand-ins, so that no text gives them."""
+    job_to_time: TimedJob | None = None
+    """What it writes, if its real time would teach a speed."""
 
     @property
     def lost_cell(self) -> str:

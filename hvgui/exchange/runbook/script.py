@@ -10,6 +10,7 @@ from hvgui.cluster.values.units import one_line
 from hvgui.exchange.runbook.library import library_files, library_text
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepForecast
 from hvgui.exchange.runbook.plan_text import by_hand_sentences, dependency_sentences, interruption_sentences
+from hvgui.exchange.runbook.timed_commands import timed_run
 from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.powershell import quoted, quoted_list
 
@@ -255,7 +256,7 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
     blocks = (
         ("Early", step.early),
         ("Before", step.before),
-        ("Run", step.run),
+        ("Run", timed_run(step)),
         ("After", step.after),
         ("LeftBehind", step.left_behind),
     )

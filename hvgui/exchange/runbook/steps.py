@@ -116,6 +116,7 @@ from hvgui.requests.storage.corrections import (
     CorrectSanSpeed,
     CorrectVolumeSize,
     EnterCopyTime,
+    EnterJobTime,
     SetFileSystem,
     SetOdx,
 )
@@ -167,7 +168,7 @@ _CORRECTIONS = (
     ConfirmTable,
     *(CorrectNodeMemory, CorrectNodeProcessors, CorrectVmSize, CorrectMemoryWrites, CorrectSanSpeed, CorrectVolumeSize),
     CorrectDriveSpace,
-    *(SetFileSystem, SetOdx, EnterCopyTime, EnterMigrationTime),
+    *(SetFileSystem, SetOdx, EnterCopyTime, EnterJobTime, EnterMigrationTime),
 )
 LEAVES_NO_TRACE: tuple[type[Request], ...] = (
     *(CancelMaintenance, CancelRequest, DismissTip, MergeSnapshots, AddReadings, AcceptRisk, *_CORRECTIONS),

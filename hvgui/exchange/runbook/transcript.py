@@ -14,9 +14,11 @@ from pathlib import Path
 
 import msgspec
 
+from hvgui.cluster.records.storage import TimedJob
 from hvgui.cluster.results.maintenance_plan import NightStep, format_minutes
 from hvgui.cluster.values.units import format_seconds, one_line
 from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook
+from hvgui.exchange.runbook.timed_commands import timed_jobs_in
 
 MAX_BYTES = 64 * 1024 * 1024
 NIGHT_COLUMNS = ("Node", "Step", "Forecast", "Actual", "Difference")
@@ -270,6 +272,20 @@ def read_transcripts(paths: Iterable[Path]) -> str:
             raise TranscriptError(f"{path} contains no runbook entries. Select the transcript that the script wrote.")
         texts.append((_Transcript(text).began or datetime.max, text))
     return "\n".join(text for _, text in sorted(set(texts)))
+
+
+def read_timed_jobs(paths: Iterable[Path], cluster_name: str) -> list[TimedJob]:
+    """Return the jobs on storage that runbooks have timed on a cluster. Raises TranscriptError."""
+    jobs: list[TimedJob] = []
+    for path in paths:
+        text = read_transcripts((path,))
+        named = _Transcript(text).cluster
+        if named.partition(".")[0].casefold() != cluster_name.casefold():
+            raise TranscriptError(f"{path.name} is from {named or 'an unknown cluster'}, not from {cluster_name}.")
+        jobs += timed_jobs_in(text)
+    if not jobs:
+        raise TranscriptError("That runbook has timed no fixed disk, import or storage migration.")
+    return jobs
 
 
 # By step

@@ -14,6 +14,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.details.transcript_choice import TranscriptChoice, timed_title
 from hvgui.gui.features.storage.offload_fields import file_system_field, odx_field
 from hvgui.gui.graphs.bar_chart import ChartBar
 from hvgui.gui.graphs.form_bars import bars_beside, form_bar
@@ -61,7 +62,7 @@ def _dialog_for(context: CommandContext, time_range: TimeRange) -> QDialog | Non
     if time_range.guess is Guess.FILE_SYSTEM and time_range.volume in cluster.volumes:
         return _file_system(time_range.volume, context)
     if time_range.san in cluster.sans:
-        return san_speed(time_range.san, context)
+        return san_speed(time_range.san, context, begins_with_copy=True)
     return None
 
 
@@ -100,7 +101,7 @@ def _file_system(volume: VolumeId, context: CommandContext) -> RequestQuestion:
     )
 
 
-def san_speed(san: SanId, context: CommandContext) -> RequestForm:
+def san_speed(san: SanId, context: CommandContext, *, begins_with_copy: bool = False) -> RequestForm:
     """Return the form for the speed of a storage system. A pool's speed follows its drives, so it has fewer fields."""
     record = context.cluster.sans[san]
     rate = quantity("bandwidth", tr("&Bandwidth"), record.bytes_per_second, RATE)
@@ -108,6 +109,7 @@ def san_speed(san: SanId, context: CommandContext) -> RequestForm:
     odx = odx_field(context.cluster, record)
     size = quantity("copy size", tr("Si&ze"), None, SIZE, empty=tr("such as 100 GB"))
     took = quantity("copy time", tr("&Time"), None, DURATION, empty=tr("such as 12 min"))
+    transcripts = TranscriptChoice(context)
 
     def requests() -> Iterator[Request]:
         if rate.is_edited or iops.is_edited:
@@ -119,12 +121,16 @@ def san_speed(san: SanId, context: CommandContext) -> RequestForm:
             raise ValueError(tr("enter both the size and the time of the copy"))
         if size.value:
             yield EnterCopyTime(san, int(size.value), took.value)
+        yield from transcripts.requests
 
     about = tr("An export, an import or a storage migration on this storage, while no other one ran.")
     rows: list[QWidget] = [Explanation(tr("An earlier copy"), role="section"), size, took, Explanation(about)]
+    rows.append(transcripts)
     if not record.is_pool:
-        rows = [rate, iops, odx, *rows]
+        system_rows = [Explanation(tr("The storage system"), role="section"), odx, rate, iops]
+        rows = [*rows, *system_rows] if begins_with_copy else [rate, iops, odx, *rows]
     page = FormPage(tr("Correct the speed of {name}", name=record.name), "san speed", rows)
+    transcripts.changed.connect(page.emit_changed)
 
     def bars() -> list[ChartBar]:
         speeds = [form_bar(tr("Bandwidth"), rate.value, format_rate(rate.value), is_chosen=rate.is_edited)]
@@ -133,6 +139,9 @@ def san_speed(san: SanId, context: CommandContext) -> RequestForm:
         if size.value and took.value:
             speed = size.value / took.value
             speeds.append(form_bar(tr("This copy"), speed, format_rate(speed), is_chosen=True))
+        for timed in transcripts.requests[:_MAX_BARS]:
+            speed = timed.size_bytes / timed.took_seconds
+            speeds.append(form_bar(timed_title(context.cluster, timed), speed, format_rate(speed), is_chosen=True))
         return speeds
 
     return _narrowing_form(context, page, requests, bars_beside(page, tr("Speeds"), bars))

@@ -51,6 +51,8 @@ _JUMP_SECONDS = 0.001
 _EDGE_LABELS = {
     Guess.STORAGE_SPEED: ("fast storage", "slow storage"),
     Guess.EARLIER_COPIES: ("fast copy", "slow copy"),
+    Guess.TIMED_JOBS: ("fast job", "slow job"),
+    Guess.TIMED_IMPORTS: ("fast import", "slow import"),
     Guess.ODX: ("with ODX", "without ODX"),
     Guess.FILE_SYSTEM: ("ReFS", "NTFS"),
     Guess.MIGRATION_SPEED: ("fast migration", "slow migration"),

@@ -26,6 +26,8 @@ _SHORTEST_SECONDS = 0.5
 
 def whole_time(seconds: float, time_range: TimeRange | None = None) -> Figure:
     """Return how long something takes or took: a range where a real cluster's speed is a guess."""
+    if time_range is not None and time_range.is_too_wide:
+        return Figure(tr("Not known"), tr("duration"), Rating.UNKNOWN)
     if time_range is not None:
         return Figure(time_range.text, tr("in all"))
     if seconds < _SHORTEST_SECONDS:

@@ -13,6 +13,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.metrics import DiskActivity
+from hvgui.cluster.rules.copy_speeds import san_of
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
@@ -54,6 +55,10 @@ def is_load_known(job: Job[Any], place: StoragePlace | None) -> bool:
     lun = lun_of(job.cluster, place)
     if lun is None:
         return not is_imported(job.cluster)
+    san = job.cluster.sans[lun.san]
+    # Earlier jobs only pace this one. Whether they were slow because the storage was saturated isn't known.
+    if san.copy_speeds or san.timed_jobs:
+        return False
     return source_of(job.cluster, Input.STORAGE_SPEED, lun).is_known
 
 
@@ -128,12 +133,24 @@ def slowed_text(job: Job[Any], *places: StoragePlace | None) -> str:
     is_planned = job.phase is JobPhase.DRAFTING and job.forecast.is_current
     if not is_planned and not _is_writing(job):
         return ""
+    if is_planned and job.time_range is not None and any(_may_slow_others(job, place) for place in places):
+        return tr("It may slow down other VMs.")
     count = other_vm_count(job, slowed_storage(job, *places))
     if not count:
         return ""
     if is_planned:
         return counted(count, "Meanwhile, another VM has slower disks.", "Meanwhile, {count} VMs have slower disks.")
     return counted(count, "Another VM has slower disks.", "{count} VMs have slower disks.")
+
+
+def _may_slow_others(job: Job[Any], place: StoragePlace | None) -> bool:
+    """Return whether other VMs run on the storage system of a place, and its load can't be forecast."""
+    lun = lun_of(job.cluster, place)
+    if lun is None or is_load_known(job, place):
+        return False
+    others = (vm for vm in job.cluster.vms.values() if vm.is_running and vm.id not in job.own_vms)
+    sans = (san_of(job.cluster, disk) for vm in others for disk in vm.disks)
+    return any(san is not None and san.id == lun.san for san in sans)
 
 
 def wait_figures(job: Job[Any], *places: StoragePlace | None) -> Iterator[Figure]:

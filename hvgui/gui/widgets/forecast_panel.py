@@ -17,7 +17,7 @@ from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import MAX_LINES, AnswerView
-from hvgui.gui.widgets.guess_line import GuessLine
+from hvgui.gui.widgets.guess_line import GuessLine, without_wide_range
 from hvgui.lab.messages.frames import Forecast
 
 if TYPE_CHECKING:
@@ -90,6 +90,7 @@ class ForecastPanel(AnswerView):
     def _answered(self, forecast: Forecast) -> None:
         # Only a refusal comes without a brief.
         brief = forecast.brief or Brief(forecast.message, Rating.BAD)
+        brief = without_wide_range(brief, forecast.time_range)
         if self.reword is not None:
             brief = self.reword(brief)
         if forecast.is_of_cluster:

@@ -10,15 +10,18 @@ import numpy as np
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot, by_id, deleted, file_bytes
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
+from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.rules.volume_space import known_room, places_of
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds, nanoseconds
+from hvgui.cluster.values.units import format_bytes, in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.dynamic_memory import demand_of
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
+from hvgui.lab.forecasts.guessed_times import doubt_of
 from hvgui.lab.messages.frames import MemoryCourse, SnapshotForecast
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import DeleteSavedState, StartVm, TurnOffVm
@@ -209,12 +212,17 @@ def _merge_forecast(
 
     is_over()  # This notes the merge that is already running.
     run.advance_to(fork, fork.now_ns + nanoseconds(HORIZON_SECONDS), recorder, is_over)
-    has_ended = fork.cluster.vms[vm_id].task is None
+    seconds = None
+    merge_range = None
+    if fork.cluster.vms[vm_id].task is None:
+        seconds = in_seconds(fork.now_ns - began_ns)
+        merge_range = time_range_of(fork.cluster, (task for task in recorder.tasks if task.id in sizes), seconds)
     return SnapshotForecast(
         freed_bytes=freed,
         merge_bytes=sum(moved for moved, _ in sizes.values()),
         merge_freed_bytes=sum(freed for _, freed in sizes.values()),
-        merge_seconds=(fork.now_ns - began_ns) / 1e9 if has_ended else None,
+        merge_seconds=seconds,
+        merge_range=merge_range,
         merge_waits=why_waiting,
     )
 
@@ -247,8 +255,9 @@ def _merge_text(snapshots: SnapshotForecast) -> str:
         return when
     length = "more than a day"
     if snapshots.merge_seconds is not None:
-        length = f"about {format_seconds(snapshots.merge_seconds)}"
+        length = duration_text(snapshots.merge_seconds, snapshots.merge_range)
     frees = ""
     if snapshots.merge_freed_bytes:
         frees = f", which will free {format_bytes(snapshots.merge_freed_bytes)}"
-    return f"{when} Merging will copy {format_bytes(snapshots.merge_bytes)} and take {length}{frees}."
+    text = f"{when} Merging will copy {format_bytes(snapshots.merge_bytes)} and take {length}{frees}."
+    return f"{text} {doubt_of(snapshots.merge_range)}".rstrip()

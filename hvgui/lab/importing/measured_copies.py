@@ -10,19 +10,18 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.rules.copy_speeds import san_of
 from hvgui.cluster.rules.knowledge.corrections import with_copy_speeds
+from hvgui.cluster.rules.timed_jobs import MIN_TIMED_BYTES, MIN_TIMED_SECONDS
 from hvgui.cluster.values.ids import SanId
-from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.happenings import JobOutcome
 
-_MIN_SECONDS = 10.0
-_MIN_BYTES = GIB
-"""A shorter job is mostly overhead, or has moved only a VM's configuration."""
+_MAX_AT_ONCE = 1.1
+"""A job that has shared the storage for a tenth of its time still counts as alone."""
 
 
 def has_copied(job: JobOutcome) -> bool:
-    """Return whether a job is a storage migration that was seen from start to end."""
+    """Return whether a job is a storage migration that ran alone, and was seen from start to end."""
     is_done = job.kind is TaskKind.STORAGE_MIGRATION and job.state is TaskState.SUCCEEDED
-    return is_done and job.seconds >= _MIN_SECONDS
+    return is_done and job.seconds >= MIN_TIMED_SECONDS and job.at_once <= _MAX_AT_ONCE
 
 
 def with_measured_copies(record: ClusterRecord, jobs: Iterable[JobOutcome]) -> ClusterRecord:
@@ -42,7 +41,7 @@ def with_measured_copies(record: ClusterRecord, jobs: Iterable[JobOutcome]) -> C
         # Hyper-V doesn't say which disks have moved. Usually it's all of them.
         size_bytes = sum(file.file_bytes for file in files)
         speed = float(round(size_bytes / job.seconds))
-        if san is not None and size_bytes >= _MIN_BYTES and speed not in san.copy_speeds:
+        if san is not None and size_bytes >= MIN_TIMED_BYTES and speed not in san.copy_speeds:
             speeds.setdefault(san.id, []).append(speed)
     for san_id, measured in speeds.items():
         record = with_copy_speeds(record, san_id, measured)

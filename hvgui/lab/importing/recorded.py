@@ -17,6 +17,7 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.past_migrations import PastMigration
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.windows_events import LogExcerpt
+from hvgui.cluster.rules.timed_jobs import with_timed_jobs
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.accounting.causes import with_causes
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
@@ -30,6 +31,7 @@ from hvgui.exchange.recording.happenings import MEMBERSHIP_CHANGES, JobOutcome, 
 from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.performance_history import recorded_series
 from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.step_records import StepEnd
 from hvgui.lab.importing.finishing import ABOUT_RECORDING, fitted_to_past, with_sorted_findings
 from hvgui.lab.importing.measured_copies import with_measured_copies
 from hvgui.lab.importing.ongoing_failure import with_running_timers
@@ -114,6 +116,8 @@ def _read_full_reading(full: FullReading, recording: Recording | None, until_ms:
     happenings = recording.happenings(0, until_ms, newest=_MAX_HAPPENINGS)
     jobs = [happening for happening in happenings if isinstance(happening, JobOutcome)]
     record = with_measured_copies(with_measured_migrations(imported.record, jobs, recording.clock_history()), jobs)
+    ends = (step for step in recording.steps() if isinstance(step, StepEnd) and step.time_ms <= until_ms)
+    record = with_timed_jobs(record, (end.timed_job for end in ends if end.timed_job is not None))
     measured = set(record.past_migrations.migrations).difference(imported.record.past_migrations.migrations)
     return replace(imported, record=record, recorded_migrations=len(measured))
 

@@ -399,6 +399,8 @@ class SnapshotForecast(msgspec.Struct, frozen=True):
     """A sentence on the VM's state after a snapshot is applied. Empty if none is applied."""
     interrupts: str = ""
     """A sentence on what its clients notice. Empty if they notice nothing."""
+    merge_range: TimeRange | None = None
+    """The range of `merge_seconds`, where a real cluster's speed is a guess."""
 
 
 class NodeAfterward(msgspec.Struct, frozen=True, gc=False):

@@ -49,7 +49,7 @@ class FollowedJob:
     """The time of the last reading that listed it."""
     points: list[JobPoint] = field(default_factory=list)
     at_once: list[int] = field(default_factory=list)
-    """In each reading, how many migrations were leaving its node."""
+    """In each reading, how many migrations were leaving its node. For a job that writes disks, how many such ran."""
     blackout_seconds: float | None = None
     end_seen_ms: int | None = None
     forecast: FixedForecast | None = None
@@ -170,6 +170,7 @@ class JobWatch:
         node_names = [node.name for node in reading.nodes]
         sent = dict(zip(node_names, reading.loads.node_sent_bytes_per_second.tolist(), strict=True))
         moving = Counter(job.node for job in reading.jobs if job.kind.is_migration and not job.state.has_ended)
+        writing_count = sum(job.kind.writes_disks and job.state is TaskState.RUNNING for job in reading.jobs)
         for job in reading.jobs:
             if job.key in self._reported or not job.vm:
                 continue
@@ -180,6 +181,8 @@ class JobWatch:
                 self.jobs[job.key] = self._new_job(job, reading, before)
                 begun.append(self.jobs[job.key])
             _note_reading(self.jobs[job.key], job, reading.time_ms, moving[job.node], sent.get(job.node, nan))
+            if job.kind.writes_disks and job.state is TaskState.RUNNING:
+                self.jobs[job.key].at_once.append(writing_count)
             if job.kind.is_migration and job.node in self.drains:
                 _note_move(self.drains[job.node], job, before)
         for logged in reading.logged:

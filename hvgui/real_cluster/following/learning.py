@@ -8,8 +8,11 @@ from concurrent.futures import Future
 from functools import partial
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import TimedJob
+from hvgui.cluster.rules.timed_jobs import with_timed_jobs
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.exchange.recording.step_records import StepEnd, StepRecord
 from hvgui.lab.importing.calibration import calibrated
 from hvgui.lab.importing.measured_copies import has_copied, with_measured_copies
 from hvgui.lab.importing.recorded import MAX_MEASURED_MIGRATIONS, has_migrated, with_measured_migrations
@@ -30,6 +33,7 @@ class LiveCalibration:
         self._submit = submit
         self._imported = follower.configuration
         self._measured: deque[JobOutcome] = deque(maxlen=MAX_MEASURED_MIGRATIONS)
+        self._timed: list[TimedJob] = []
         self._future: Future[ClusterRecord] | None = None
         self._has_new_measurements = False
         self._due_ms = 0
@@ -39,7 +43,16 @@ class LiveCalibration:
         self._imported = self._follower.configuration
         self._future = None
         self._has_new_measurements = False
-        self._follower.configuration = _recalibrated(self._imported, self._measured, self._follower.clock.history)
+        self._use(_recalibrated(self._imported, self._measured, self._follower.clock.history))
+
+    def on_step(self, record: StepRecord) -> None:
+        """Use the time of a step that has written disks from the next reading on."""
+        if isinstance(record, StepEnd) and record.timed_job is not None:
+            self._timed.append(record.timed_job)
+            self._use(self._follower.configuration)
+
+    def _use(self, configuration: ClusterRecord) -> None:
+        self._follower.configuration = with_timed_jobs(configuration, self._timed)
 
     def after_light_reading(self) -> None:
         """Begin to calibrate if a migration has ended, and use a result from the next reading on."""
@@ -67,7 +80,7 @@ class LiveCalibration:
         if self._future is not None and self._future.done():
             future, self._future = self._future, None
             if not future.cancelled():
-                self._follower.configuration = future.result()
+                self._use(future.result())
 
 
 def _recalibrated(imported: ClusterRecord, measured: Sequence[JobOutcome], clocks: ClockHistory) -> ClusterRecord:

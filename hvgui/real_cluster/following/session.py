@@ -288,6 +288,8 @@ class FollowedSession(ClusterSession):
         """Record a step, and return why that has failed, or an empty string."""
         if self._incidents is not None:
             self._incidents.on_step(record)
+        if self._calibration is not None:
+            self._calibration.on_step(record)
         if not self._recorder.is_open:
             return self._recorder.why_not_recording or f"{self.name} isn't being recorded."
         self._recorder.add(record)

@@ -329,6 +329,7 @@ class ChangeGate:
             proposal.commands,
             proposal.step.forecast.seconds,
             proposal.pasted,
+            proposal.step.forecast.job_to_time,
         )
 
 

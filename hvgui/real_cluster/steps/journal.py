@@ -24,8 +24,7 @@ from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.settling import OpenStep
 from hvgui.real_cluster.steps.step_list import CarriedStep, carried_steps
 from hvgui.real_cluster.steps.step_process import OnResult, ScriptResult
-
-_CLOCKS_DIFFER_MS = 5_000
+from hvgui.real_cluster.steps.stopwatch import CLOCKS_DIFFER_MS, StepStopwatch
 
 
 class StepJournal:
@@ -50,7 +49,7 @@ class StepJournal:
                     self._record(StepEnd(unsent.time_ms, unsent.id, StepCause.NOT_SENT, why_not))
                 raise LabError(f"Nothing was sent, because it can't be recorded. {why_not}")
         for sent in steps:
-            self._open[sent.id] = OpenStep(sent)
+            self._open[sent.id] = OpenStep(sent, stopwatch=StepStopwatch(sent))
 
     def stop_waiting(self, step_id: str) -> None:
         """Leave a step unknown for good, unless it has been settled meanwhile."""
@@ -76,7 +75,10 @@ class StepJournal:
         if cause.is_final or self._by_id[step_id].end is None:
             result = step.result or ScriptResult(ScriptEnd.LOST)
             error = f"{result.error} {step.job_error}".strip()
-            self._record(StepEnd(self._next_time_ms(step_id), step_id, cause, error, result.output))
+            timed_job = None
+            if cause is StepCause.CONFIRMED and step.stopwatch is not None:
+                timed_job = step.stopwatch.timed_job(result.output)
+            self._record(StepEnd(self._next_time_ms(step_id), step_id, cause, error, result.output, timed_job))
         if cause.is_final:
             self._open.pop(step_id, None)
 
@@ -124,7 +126,10 @@ class StepJournal:
         """Check each open step against a light reading, and end those whose result is now known."""
         if not self.has_earlier_steps:
             self._load_earlier_steps(self._session.recorded_steps())
+        open_steps = [step.sent for step in self._open.values()]
         for step in list(self._open.values()):
+            if step.stopwatch is not None:
+                step.stopwatch.on_reading(update.reading, open_steps)
             self._note_circumstances(step, update)
             self._judge(step, update)
 
@@ -164,7 +169,7 @@ class StepJournal:
         changes = (seen for seen in update.happenings if isinstance(seen, SeenChange))
         step.has_vm_failed |= any(seen.vm == vm and seen.change is Change.VM_FAILED for seen in changes)
         for job in update.reading.jobs:
-            if job.vm == vm and job.error and job.started_ms >= sent.time_ms - _CLOCKS_DIFFER_MS:
+            if job.vm == vm and job.error and job.started_ms >= sent.time_ms - CLOCKS_DIFFER_MS:
                 step.job_error = job.error
 
     def _load_earlier_steps(self, records: Iterable[StepRecord]) -> None:

@@ -8,6 +8,7 @@ from hvgui.exchange.recording.step_records import ScriptEnd, SentStep, StepCause
 from hvgui.real_cluster.steps.evidence import StepEvidence
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS, ScriptResult
+from hvgui.real_cluster.steps.stopwatch import StepStopwatch
 
 ANSWER_AGE_MS = 15_000
 """The age that the answers in a light reading can have. A step only counts as without effect after this long."""
@@ -39,6 +40,8 @@ class OpenStep:
     """Why Hyper-V's job has failed. The cluster's own error only refers to the event log."""
     watched_again_ms: int | None = None
     """When readings came back after too long a time, in which the step may have ended."""
+    stopwatch: StepStopwatch | None = None
+    """None: an earlier run of hvgui has sent it, so nobody has seen what else ran meanwhile."""
 
     @property
     def shows_in_settings(self) -> bool:

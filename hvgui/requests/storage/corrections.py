@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.storage import FileSystem, NodeDrive, San, Volume
+from hvgui.cluster.records.storage import FileSystem, NodeDrive, San, StorageJob, StorageRoute, TimedJob, Volume
 from hvgui.cluster.rules.node_drives import as_root, drive_title
 from hvgui.cluster.rules.offloading import why_no_odx, why_no_refs
 from hvgui.cluster.values.ids import NodeId, SanId
@@ -171,12 +171,48 @@ class EnterCopyTime(JoinedRequest, frozen=True, tag="enter-copy-time"):
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.san not in cluster.sans:
             return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
-        if not GIB <= self.size_bytes <= _MAX_VOLUME_BYTES:
-            text = f"The size of the copy must be between 1 GB and {format_bytes(_MAX_VOLUME_BYTES)}."
-            return (Problem("size", text, "A smaller one mostly measures a cache."),)
-        if not self.took_seconds >= 1.0:
-            return (Problem("time", "The time of the copy must be at least 1 s."),)
-        if not 1e6 <= self.bytes_per_second <= 1e11:
-            text = f"That is {format_rate(self.bytes_per_second)}, and a copy runs at 1 MB/s to 100 GB/s."
-            return (Problem("time", text, "Check the size and the time."),)
-        return ()
+        return _time_problems("copy", self.size_bytes, self.took_seconds, max_gigabytes_per_second=100)
+
+
+class EnterJobTime(VolumeRequest, frozen=True, tag="enter-job-time"):
+    """Enter how long a job took to write to a volume, which narrows the times of the same kind of job there."""
+
+    title_text = "Enter the time of a job on {volume}"
+    cmdlet = "# This only corrects what the lab knows about {volume}."
+    needs_csv = False
+
+    job: StorageJob
+    size_bytes: int
+    took_seconds: float
+    source: str = ""
+    """The volume that a clone or a move has read."""
+
+    def statements(self, cluster: Cluster) -> str:
+        return Request.statements(self, cluster)
+
+    def timed_job(self, volume: Volume) -> TimedJob:
+        """Return what the lab keeps of it."""
+        return TimedJob(StorageRoute(self.job, volume.name, self.source), self.size_bytes, self.took_seconds)
+
+    def volume_problems(self, cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
+        if not cluster.sources.is_recorded:
+            return (Problem("made-up", "This lab isn't of a real cluster, so its own hardware decides its times."),)
+        if bool(self.source) != (self.job in (StorageJob.CLONE, StorageJob.MOVE)):
+            return (
+                Problem("source", "A clone or a move needs the volume that it has read, and other jobs have none."),
+            )
+        # ReFS and ODX skip the zeros of a terabyte in seconds.
+        return _time_problems("job", self.size_bytes, self.took_seconds, max_gigabytes_per_second=2_000)
+
+
+def _time_problems(noun: str, size_bytes: int, seconds: float, *, max_gigabytes_per_second: int) -> tuple[Problem, ...]:
+    if not GIB <= size_bytes <= _MAX_VOLUME_BYTES:
+        text = f"The size of the {noun} must be between 1 GB and {format_bytes(_MAX_VOLUME_BYTES)}."
+        return (Problem("size", text, "A smaller one mostly measures a cache."),)
+    if not seconds >= 1.0:
+        return (Problem("time", f"The time of the {noun} must be at least 1 s."),)
+    if not 1e6 <= size_bytes / seconds <= max_gigabytes_per_second * 1e9:
+        span = f"1 MB/s to {max_gigabytes_per_second:,} GB/s"
+        text = f"That is {format_rate(size_bytes / seconds)}, and a {noun} runs at {span}."
+        return (Problem("time", text, "Check the size and the time."),)
+    return ()

@@ -202,7 +202,9 @@ def whole_merge_warnings(
     for place, needed_bytes in max_merge_bytes(cluster, vm, deleted_ids).items():
         if lack := shortage(cluster, place, needed_bytes):
             text = f"Merging the files of {vm.name} needs up to {lack.needed} on {lack.name}, which has"
-            yield warning("merge-needs-room", lack.with_reserve(f"{text} {lack.free} of free space."), remedy)
+            text = lack.with_reserve(f"{text} {lack.free} of free space.")
+            # Health and a merge's own check have the estimate.
+            yield warning("merge-needs-room", f"{text} It needs less where new data replaces old data.", remedy)
         else:
             yield from unread_space_warnings(cluster, place, needed_bytes, "the merge fits", READ_AGAIN)
 

@@ -90,7 +90,8 @@ bring-volume-online cancel-add-disks cancel-expand-disk cancel-import cancel-mai
 cancel-migration cancel-snapshot cancel-storage change-drive-letter change-tags clear-quarantine confirm-table
 correct-drive-space correct-memory-writes correct-node-memory correct-node-processors correct-san-speed
 correct-vm-size correct-volume-size create-lun create-partition create-volume delete-disk-file delete-partition
-delete-saved-state disable-storage-maintenance dismiss-tip enable-csv enter-copy-time enter-migration-time extend-lun
+delete-saved-state disable-storage-maintenance dismiss-tip enable-csv enter-copy-time enter-job-time
+enter-migration-time extend-lun
 extend-volume fail-drive fail-fault-domain fail-witness-share force-quorum format-partition heal-network implement-tip
 initialise-disk install-updates misconfigure-node move-coordinator move-lun new-server pause pause-node power-on-node
 present-lun remove-affinity-rule remove-csv remove-group-set remove-server remove-switch replace-drive

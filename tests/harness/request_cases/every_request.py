@@ -7,7 +7,7 @@ from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, LoadWat
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.cluster.records.past_readings import Readings
-from hvgui.cluster.records.storage import Controller, FileSystem
+from hvgui.cluster.records.storage import Controller, FileSystem, StorageJob
 from hvgui.cluster.records.storage_pool import RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import (
     CheckpointType,
@@ -70,6 +70,7 @@ from hvgui.requests.storage.corrections import (
     CorrectSanSpeed,
     CorrectVolumeSize,
     EnterCopyTime,
+    EnterJobTime,
     SetFileSystem,
     SetOdx,
 )
@@ -199,6 +200,7 @@ ONE_OF_EACH: tuple[Request, ...] = (
     SetOdx(san=SanId(0), supported=True),
     SetFileSystem(volume=VolumeId(0), file_system=FileSystem.REFS),
     EnterCopyTime(san=SanId(0), size_bytes=100 * 2**30, took_seconds=600.0),
+    EnterJobTime(volume=VolumeId(0), job=StorageJob.ZEROS, size_bytes=100 * GIB, took_seconds=600.0),
     EnterMigrationTime(vm=VmId(0), took_seconds=30.0),
     CorrectSanSpeed(san=SanId(0), bytes_per_second=8e8, iops=50_000),
     CorrectVolumeSize(volume=VolumeId(0), size_bytes=4096 * GIB),

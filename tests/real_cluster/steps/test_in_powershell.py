@@ -15,6 +15,7 @@ from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import StepCause
 from hvgui.exchange.runbook.script import single_step_script
+from hvgui.exchange.runbook.timed_commands import timed_jobs_in
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.senders import PowerShellSender
 from hvgui.real_cluster.steps.step_process import ScriptEnd, StepProcesses, script_result
@@ -66,6 +67,13 @@ def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
     assert (step.end.cause, step.end.error) == (StepCause.CONFIRMED, "")
     assert is_done(kind, carried.simulated.world.cluster)
     assert others.items() <= others_of("import" if kind == "start" else kind, carried.simulated.world.cluster).items()
+
+
+@pytest.mark.thorough
+def test_script_times_a_fixed_disk(carried):
+    carried.send(carried.prepare(AddDisks(1, (NewDisk(DiskKind.FIXED, "data", 2 * GIB, volume=0),))))
+    end = carried.settle().end
+    assert [end.timed_job] == list(timed_jobs_in(end.output))
 
 
 @pytest.mark.thorough

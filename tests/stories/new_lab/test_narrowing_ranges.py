@@ -5,18 +5,21 @@ from __future__ import annotations
 import re
 
 import pytest
+from msgspec.structs import replace
 
 from disk_cases import Grove
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.storage import DiskKind, FileSystem
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import SanId
+from hvgui.gui.details.transcript_choice import TranscriptChoice
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
 from hvgui.gui.widgets.guess_line import GuessLine
@@ -34,9 +37,9 @@ def erp(app):
 
 
 def enter(qtbot, app, page_name, *texts):
-    """Type into the last fields of the dialog that the link has opened, and save."""
+    """Type into the first fields of the dialog that the link has opened, and save."""
     page = visible_page(app, page_name)
-    for field, text in zip(page.findChildren(QuantityField)[-len(texts) :], texts, strict=True):
+    for field, text in zip(page.findChildren(QuantityField)[: len(texts)], texts, strict=True):
         qtbot.keyClicks(field, text)
     press(qtbot, page.window())
 
@@ -44,9 +47,10 @@ def enter(qtbot, app, page_name, *texts):
 def test_import_shows_a_band_that_an_earlier_copy_narrows(qtbot, real):
     right_click(qtbot, real, erp(real), "Import with new ID...")
     dialog = visible_widget(real, ImportDialog)
-    qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.job.time_range.text in dialog.answer.text)
+    qtbot.waitUntil(lambda: dialog.job.time_range is not None and "Not known" in dialog.answer.text)
     wide = dialog.job.time_range
-    assert dialog.guess.doubt.text() == "The speed of SAN isn't known."
+    assert wide.text not in dialog.answer.text
+    assert dialog.guess.explanation.text() == f"The speed of SAN isn't known, so this may take {wide.text}."
     chart = chart_of(dialog)
     assert_in_view(qtbot, dialog, chart)
     assert chart.curves[0].edge_labels == ("fast storage", "slow storage")
@@ -59,6 +63,7 @@ def test_import_shows_a_band_that_an_earlier_copy_narrows(qtbot, real):
     qtbot.waitUntil(lambda: "earlier copies" in dialog.guess.doubt.text())
     narrow = dialog.job.time_range
     assert wide.low_seconds < narrow.low_seconds < narrow.high_seconds < wide.high_seconds
+    qtbot.waitUntil(lambda: narrow.text in dialog.answer.text)
 
 
 @pytest.mark.thorough
@@ -82,8 +87,78 @@ def test_fixed_disk_shows_its_band_first(qtbot, real):
     run_command(real, "vm.add-disk")
     dialog = visible_widget(real, AddDiskDialog)
     dialog.page["disk kind"].value = DiskKind.FIXED
-    qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.job.time_range.text in dialog.answer.text)
+    qtbot.waitUntil(lambda: dialog.job.time_range is not None and bool(chart_of(dialog).curves[0].edges))
     assert_in_view(qtbot, dialog, chart_of(dialog))
+
+
+@pytest.fixture
+def on_ntfs(furnished, tmp_path):
+    record = Grove(tmp_path).cluster.record()
+    volumes = tuple(replace(volume, file_system=FileSystem.NTFS) for volume in record.volumes)
+    return furnished(replace(record, volumes=volumes))
+
+
+def fixed_disk_dialog(qtbot, app):
+    select_object(app, erp(app))
+    run_command(app, "vm.add-disk")
+    dialog = visible_widget(app, AddDiskDialog)
+    dialog.page["disk kind"].value = DiskKind.FIXED
+    qtbot.waitUntil(dialog.guess.odx_question.isVisible)
+    return dialog
+
+
+def has_time_in_headline(dialog) -> bool:
+    time_range = dialog.job.time_range
+    return time_range is not None and time_range.text in dialog.answer.text
+
+
+@pytest.mark.thorough
+def test_fixed_disk_gets_its_time_from_both_answers_and_clears_no_other_vm(qtbot, on_ntfs):
+    dialog = fixed_disk_dialog(qtbot, on_ntfs)
+    press(qtbot, dialog, "narrow range")
+    enter(qtbot, on_ntfs, "san speed", "100 GB", "40 min")
+    qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.job.time_range.guess is Guess.ODX)
+    assert not has_time_in_headline(dialog)
+    press(qtbot, dialog, "lacks odx")
+    qtbot.waitUntil(lambda: has_time_in_headline(dialog))
+    assert cluster_of(on_ntfs).sans[0].odx is False
+    assert not dialog.guess.odx_question.isVisible()
+    assert dialog.answer.brief.outcome == "It may slow down other VMs."
+
+
+@pytest.mark.thorough
+def test_fixed_disk_gets_its_time_from_a_transcript(qtbot, on_ntfs, tmp_path):
+    dialog = fixed_disk_dialog(qtbot, on_ntfs)
+    cluster = cluster_of(on_ntfs)
+    volume = cluster.volumes[dialog.job.time_range.volume].name
+    entries = (
+        f"The runbook starts on {cluster.name}.",
+        "Step 1 begins: Add a disk",
+        f"Timed: 500000 ms | zeros | {dialog.job.time_range.size_bytes} bytes | to {volume}",
+    )
+    path = tmp_path / "runbook.txt"
+    path.write_text("".join(f"2026-12-24T22:00:00  {entry}\n" for entry in entries), encoding="utf-8")
+    press(qtbot, dialog, "narrow range")
+    page = visible_page(on_ntfs, "san speed")
+    choice = page.findChild(TranscriptChoice)
+    choice.read([str(tmp_path / "missing.txt")])
+    qtbot.waitUntil(lambda: "missing.txt" in choice.found.text())
+    choice.read([str(path)])
+    qtbot.waitUntil(lambda: bool(choice.requests))
+    press(qtbot, page.window())
+    qtbot.waitUntil(lambda: has_time_in_headline(dialog))
+    assert dialog.job.time_range.seconds == pytest.approx(500, rel=0.05)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("command", ["vm.export", "vm.move-storage"])
+def test_other_jobs_ask_the_same_and_lead_with_no_wide_range(qtbot, on_ntfs, command):
+    select_object(on_ntfs, erp(on_ntfs))
+    run_command(on_ntfs, command)
+    dialog = visible_widget(on_ntfs, JobDialog)
+    qtbot.waitUntil(lambda: dialog.job.time_range is not None and dialog.guess.odx_question.isVisible())
+    assert dialog.guess.link.isVisible()
+    assert not has_time_in_headline(dialog)
 
 
 @pytest.mark.thorough
@@ -134,9 +209,11 @@ def test_no_blackout_is_promised_to_the_millisecond(qtbot, real):
 def test_followed_cluster_says_how_a_range_gets_narrower(follow, tmp_path):
     window = follow(Grove(tmp_path).cluster.record()).app.window
     line = GuessLine(window.context, window)
-    measurable = (Guess.STORAGE_SPEED, Guess.EARLIER_COPIES, Guess.MIGRATION_SPEED)
+    measurable = (Guess.STORAGE_SPEED, Guess.EARLIER_COPIES, Guess.MIGRATION_SPEED, Guess.ODX)
+    without_question = (Guess.FILE_SIZE, Guess.OWN_RECORD, Guess.TIMED_JOBS, Guess.TIMED_IMPORTS)
     for guess in Guess:
-        line.show_range(TimeRange(60.0, 30.0, 120.0, guess, SanId(0), "SAN"))
+        line.show_range(TimeRange(60.0, 30.0, 120.0, guess, SanId(0), "SAN", depends_on_odx=guess is Guess.ODX))
+        assert line.odx_question.isHidden()
         assert line.link.isHidden()
-        assert ("Measured jobs" in line.doubt.text()) is (guess in measurable)
-        assert ("in a rehearsal" in line.doubt.text()) is (guess is not Guess.FILE_SIZE)
+        assert ("Measured jobs" in line.explanation.text()) is (guess in measurable)
+        assert ("in a rehearsal" in line.explanation.text()) is (guess not in without_question)

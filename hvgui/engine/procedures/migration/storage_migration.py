@@ -25,13 +25,14 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact
-from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.storage import StorageJob, StorageRoute, VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.timed_jobs import route_of
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.engine.cluster_service import storage_site_timer
@@ -83,6 +84,11 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         if self.network is not None:
             return NO_OFFLOAD
         return copying_offload(world.cluster, self._original(world, disk), disk)
+
+    def route(self, world: World, disk: VirtualDisk) -> StorageRoute | None:
+        if self.network is not None:
+            return None
+        return route_of(world.cluster, StorageJob.MOVE, disk, (self._original(world, disk),))
 
     def unread_bytes(self, world: World, disk: VirtualDisk) -> int:
         return max_unread_bytes(world.cluster, world.cluster.vms[self.vm], (disk,))

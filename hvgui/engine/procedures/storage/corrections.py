@@ -14,6 +14,7 @@ from hvgui.cluster.rules.knowledge.sources import note_correction, note_entered
 from hvgui.cluster.rules.knowledge.volume_facts import note_entered_use
 from hvgui.cluster.rules.node_drives import drive_title
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.timed_jobs import san_with_job
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_san, about_volumes
@@ -23,6 +24,7 @@ from hvgui.requests.storage.corrections import (
     CorrectSanSpeed,
     CorrectVolumeSize,
     EnterCopyTime,
+    EnterJobTime,
     SetFileSystem,
     SetOdx,
 )
@@ -34,8 +36,9 @@ if TYPE_CHECKING:
 @handles(CorrectSanSpeed)
 def _correct_speed(world: World, request: CorrectSanSpeed) -> None:
     before = world.cluster.sans[request.san]
-    # The user's word replaces what earlier copies have shown.
-    san = replace(before, bytes_per_second=request.bytes_per_second, iops=request.iops or before.iops, copy_speeds=())
+    san = replace(before, bytes_per_second=request.bytes_per_second, iops=request.iops or before.iops)
+    # The user's word replaces what earlier jobs have shown.
+    san = replace(san, copy_speeds=(), timed_jobs=())
     _put_with_speed(world, san)
     speed = f"{format_rate(san.bytes_per_second)} and {san.iops:,.0f} IOPS"
     world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}", details=about_san(san.id))
@@ -50,6 +53,17 @@ def _enter_copy_time(world: World, request: EnterCopyTime) -> None:
     world.cluster.put(record.sources)
     took = f"{format_bytes(request.size_bytes)} took {format_seconds(request.took_seconds)}"
     world.log_event("input-corrected", f"An earlier copy on {san.name} was entered: {took}", details=about_san(san.id))
+    _update_transfers(world)
+
+
+@handles(EnterJobTime)
+def _enter_job_time(world: World, request: EnterJobTime) -> None:
+    cluster = world.cluster
+    volume = cluster.volumes[request.volume]
+    san = cluster.sans[cluster.luns[volume.lun].san]
+    cluster.put(san_with_job(san, request.timed_job(volume)))
+    took = f"{format_bytes(request.size_bytes)} took {format_seconds(request.took_seconds)}"
+    world.log_event("input-corrected", f"A job on {volume.name} was entered: {took}", details=about_volumes(volume))
     _update_transfers(world)
 
 

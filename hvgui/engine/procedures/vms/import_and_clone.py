@@ -17,13 +17,14 @@ from typing import TYPE_CHECKING, ClassVar
 from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, StorageJob, StorageRoute, VirtualDisk
 from hvgui.cluster.records.tasks import ImportOrigin, Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, computer_name_of, identity_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import free_macs
+from hvgui.cluster.rules.timed_jobs import route_of
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
 from hvgui.cluster.values.units import one_line
 from hvgui.engine.procedures.vms import lifecycle
@@ -41,6 +42,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, Generalise, ImportVm, R
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
+_TIMED_AS = {TaskKind.IMPORT: StorageJob.IMPORT, TaskKind.CLONE: StorageJob.CLONE}
 _VERBS = {
     TaskKind.IMPORT: ("imported", "Importing"),
     TaskKind.CLONE: ("copied", "Copying to"),
@@ -72,6 +74,10 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
         # Copies aren't paired with their originals, so the array has to have them all.
         offloads = {copying_offload(world.cluster, original, disk) for original in self._originals_left(world)}
         return offloads.pop() if len(offloads) == 1 else NO_OFFLOAD
+
+    def route(self, world: World, disk: VirtualDisk) -> StorageRoute | None:
+        job = _TIMED_AS.get(world.cluster.tasks[self.task].kind)
+        return None if job is None else route_of(world.cluster, job, disk, self.originals)
 
     def unread_bytes(self, world: World, disk: VirtualDisk) -> int:
         del disk

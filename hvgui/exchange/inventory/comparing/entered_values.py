@@ -31,6 +31,7 @@ from hvgui.cluster.rules.knowledge.sources import (
     subject_of,
     subjects_with,
 )
+from hvgui.cluster.rules.timed_jobs import with_timed_jobs
 
 _CURVES = {
     Input.CPU_LOAD: "cpu",
@@ -94,6 +95,7 @@ def with_earlier_jobs(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord
         speeds = speeds_by_name.get(san.name.casefold())
         if speeds and not san.copy_speeds:
             newer = with_copy_speeds(newer, san.id, speeds)
+    newer = with_timed_jobs(newer, (job for san in lab.sans for job in san.timed_jobs))
     was_entered = _source(lab, Input.MIGRATION_SPEED, lab.profile) is Source.ENTERED
     is_assumed = _source(newer, Input.MIGRATION_SPEED, newer.profile) is Source.ASSUMED
     if was_entered and is_assumed and lab.profile.name == newer.profile.name:

@@ -9,6 +9,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.offloading import file_system_of, why_no_odx, why_no_refs
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, choice
+from hvgui.gui.widgets.guess_line import ABOUT_ODX
 
 
 def odx_text(cluster: Cluster, san: San) -> str:
@@ -32,7 +33,7 @@ def odx_field(cluster: Cluster, san: San) -> Field[bool | None]:
     if not source_of(cluster, RecordFact.ODX, san).is_known:
         names[None] = tr("Not known")
         value = None
-    tip = tr("With Offloaded Data Transfer, the storage system writes zeros and copies files on NTFS itself.")
+    tip = tr(ABOUT_ODX)
     return choice("odx", tr("O&DX"), value, names, tip=tip, disabled_reason=lambda: why_no_odx(cluster.profile))
 
 

@@ -31,6 +31,7 @@ from hvgui.gui.widgets.controls import Label, WrappedLabel, progress_bar, vbox
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.fields import text
+from hvgui.gui.widgets.guess_line import without_wide_range
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
@@ -338,7 +339,9 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     outlooks = [part.outlook for part in proposal.all_steps if part.outlook is not None]
     general = Brief("")
     if forecast is not None:
-        general = forecast.brief or Brief(forecast.message)
+        general = without_wide_range(forecast.brief or Brief(forecast.message), forecast.time_range)
+        if forecast.time_range is not None and forecast.time_range.is_too_wide:
+            general = replace(general, outcome=f"{general.outcome} {forecast.time_range.explanation}".lstrip())
     if outlooks:
         return brief_of(outlooks[0].text, outlooks[0].rating, (*outlooks[1:], *general.reasons))
     if forecast is None or not isinstance(proposal.request, LiveMigrate):

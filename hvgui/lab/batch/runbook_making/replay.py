@@ -73,7 +73,7 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
 from hvgui.requests.vms.create_and_delete import DeleteVm
-from hvgui.requests.vms.import_and_clone import RecordExport
+from hvgui.requests.vms.import_and_clone import ImportVm, RecordExport
 from hvgui.requests.vms.snapshots import DeleteSnapshot, default_name
 
 Watcher = Callable[[float, float, str], None]
@@ -535,6 +535,8 @@ class RunbookReplay:
             forecast = replace(forecast, seconds=replayed.seconds_alone)
         if isinstance(replayed.request, DeleteVm):
             forecast = step.forecast
+        if isinstance(replayed.request, ImportVm) and replayed.request.incoming(cluster).unseen_disks:
+            forecast = replace(forecast, job_to_time=None)
         if isinstance(replayed.request, RecordExport):
             forecast = with_export_time(forecast, cluster, replayed.request.vm)
         if isinstance(replayed.request, PatchNodes):

@@ -9,13 +9,22 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, RepairWait
 from hvgui.cluster.records.snapshots import by_id
-from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.storage import TimedJob
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
 from hvgui.cluster.rules.offloading import merging_offload
-from hvgui.cluster.rules.time_ranges import WorkKind, copy_work, range_of_task, storage_work, time_range_of
+from hvgui.cluster.rules.time_ranges import (
+    WorkKind,
+    copies_stand_in,
+    copy_work,
+    range_of_task,
+    storage_work,
+    time_range_of,
+)
+from hvgui.cluster.rules.timed_jobs import MIN_TIMED_BYTES
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -43,7 +52,28 @@ def forecast_of_tasks(cluster: Cluster, tasks: Sequence[Task], seconds: float) -
         is_real=is_imported(cluster),
         is_assumed=time_range is not None and time_range.is_assumed,
         slow_interruption_seconds=max((_slow_blackout_seconds(cluster, task) for task in tasks), default=0.0),
+        job_to_time=_job_to_time(cluster, tasks),
     )
+
+
+def _job_to_time(cluster: Cluster, tasks: Sequence[Task]) -> TimedJob | None:
+    """Return what the tasks write, if all of it takes one route and its size is known."""
+    works = [work for task in tasks for work in task.storage_work]
+    routes = {work.route for work in works}
+    route = routes.pop() if len(routes) == 1 else None
+    size_bytes = sum(work.size_bytes for work in works)
+    if route is None or size_bytes < MIN_TIMED_BYTES:
+        return None
+    if any(work.unread_bytes for work in works) or any(_has_unknown_size(cluster, task) for task in tasks):
+        return None
+    return TimedJob(route, size_bytes)
+
+
+def _has_unknown_size(cluster: Cluster, task: Task) -> bool:
+    if task.kind is TaskKind.ADD_DISKS:
+        return False
+    vm = cluster.vms.get(task.vm)
+    return vm is None or has_unbounded_files(cluster, vm) or copies_stand_in(cluster, task)
 
 
 def with_export_time(forecast: StepForecast, cluster: Cluster, vm_id: VmId) -> StepForecast:

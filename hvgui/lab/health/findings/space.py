@@ -57,7 +57,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.verdicts.storage_statements import fullness
 from hvgui.requests.vms.lifecycle import ResumeVm
-from hvgui.requests.vms.merging import merging_of, why_pending
+from hvgui.requests.vms.merging import max_merge_bytes, merging_of, why_pending
 from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots
 
 OLD_DAYS = 7
@@ -374,7 +374,8 @@ def _old_checkpoints_finding(cluster: Cluster, old: _OldCheckpoints) -> HealthFi
     free_bytes = room_limit(cluster, place) if place.is_booked else None
     lacks_room_to_merge = free_bytes is not None and old.needed_bytes > free_bytes
     if free_bytes is not None and lacks_room_to_merge:
-        consequence += f", and merging needs {format_bytes(old.needed_bytes - free_bytes)} more than is free there."
+        lacking = format_bytes(old.needed_bytes - free_bytes)
+        consequence += f", and merging needs an estimated {lacking} more than is free there."
         moves = None
         if volume is not None:
             moves = _moves_away(cluster, volume, _merge_room_bytes([old]) - free_bytes, (vm.id,))
@@ -397,6 +398,10 @@ def _old_checkpoints_finding(cluster: Cluster, old: _OldCheckpoints) -> HealthFi
     details: tuple[str, ...] = ()
     if old.size_bytes:
         details = (f"Merging frees an estimated {format_bytes(max(0, old.freed_bytes))}.",)
+    max_bytes = max_merge_bytes(cluster, vm, [checkpoint.id for checkpoint in old.checkpoints]).total()
+    if max_bytes > old.needed_bytes:
+        needs = f"Meanwhile, it needs an estimated {format_bytes(old.needed_bytes)}"
+        details += (f"{needs}, or up to {format_bytes(max_bytes)} if no new data replaces old data.",)
     return HealthFinding(
         key_of("old-checkpoint", vm.name),
         WARNING if lacks_room_to_merge or backup_count or old.size_bytes >= LARGE_BYTES else INFO,

@@ -30,7 +30,7 @@ def guest_views(
         return writing_views(job, [place], writing_bytes, "What is written to the disk")
     title = tr("What {vm} reads and writes", vm=vm.name)
     guest = GraphView("guest", title, Quantity.RATE, partial(_curves, job, traffic, groups), disk_metrics(vm, groups))
-    return [load_view(job, guest, [place] if writing_bytes else []), *range_views(job)]
+    return [*range_views(job), load_view(job, guest, [place] if writing_bytes else [])]
 
 
 def _curves(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) -> list[Curve]:

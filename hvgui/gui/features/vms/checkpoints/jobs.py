@@ -178,7 +178,8 @@ class CheckpointJob(RequestJob):
     def reasons(self) -> Iterator[str]:
         forecast = replace(self._files_forecast, interrupts="")
         if self.time_range is not None and forecast.merge_bytes:
-            yield tr("Merging will take {time}.", time=self.time_range.text)
+            # The band and the line below it have the time.
+            yield tr("Merging will copy {size}.", size=format_bytes(forecast.merge_bytes))
             forecast = replace(forecast, merge_bytes=0)
         warnings = " ".join(map(str, self.draft.problems))
         yield from (sentence for sentence in sentences_of(snapshot_forecast_text(forecast)) if sentence not in warnings)

@@ -22,7 +22,6 @@ from hvgui.cluster.rules.knowledge.figures import (
     has_assumed_file,
 )
 from hvgui.cluster.rules.knowledge.unread_sizes import max_files_bytes
-from hvgui.cluster.rules.time_ranges import copy_time_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.plan import ExportPlan, export_folder
@@ -201,12 +200,8 @@ def _unread_size_text(cluster: Cluster, vm: VirtualMachine) -> str:
     max_bytes = max_files_bytes(cluster, vm)
     if max_bytes is None:
         return tr("The size of a disk file of {vm} wasn't read, so its real export can be much larger.", vm=vm.name)
-    return tr(
-        "The size of a disk file of {vm} wasn't read, so its real export can have up to {size}, and take {time}.",
-        vm=vm.name,
-        size=format_bytes(max_bytes),
-        time=copy_time_text(cluster, vm),
-    )
+    template = "The size of a disk file of {vm} wasn't read, so its real export can have up to {size}."
+    return tr(template, vm=vm.name, size=format_bytes(max_bytes))
 
 
 def _size_text(draft: ExportDraft) -> str:

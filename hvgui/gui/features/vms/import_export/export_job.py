@@ -10,11 +10,13 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief, Detail, Figure, extended
 from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     has_assumed_file,
 )
-from hvgui.cluster.rules.time_ranges import copy_time_text
+from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
+from hvgui.cluster.rules.time_ranges import copy_range
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
@@ -271,10 +273,19 @@ class ExportJob(RequestJob):
         if not size_bytes or not is_imported(self.cluster) or self._has_unread_sizes(plans):
             return
         size = format_bytes(size_bytes)
-        if len(plans) == 1 and (duration := copy_time_text(self.cluster, plans[0].vm)):
-            yield tr("On the real cluster, it copies {size}, which takes {time}.", size=size, time=duration)
-        else:
+        time_range = self.time_range
+        if time_range is None or time_range.is_too_wide:
             yield tr("On the real cluster, it copies {size}.", size=size)
+        else:
+            yield tr("On the real cluster, it copies {size}, which takes {time}.", size=size, time=time_range.text)
+
+    @property
+    def time_range(self) -> TimeRange | None:
+        """That of the real export, which no forecast has: in a lab, the files go to this computer."""
+        vms = [plan.vm for plan in self.plan.plans if plan.disks]
+        if self.phase is not JobPhase.DRAFTING or any(has_unbounded_files(self.cluster, vm) for vm in vms):
+            return None
+        return copy_range(self.cluster, vms)
 
     def promise(self, time: str) -> str:
         del time

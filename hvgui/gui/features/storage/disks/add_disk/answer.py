@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import Slot
+from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Figure, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import guest_disks, is_blank
@@ -117,7 +118,9 @@ def _side_effects(job: AddDiskJob) -> Iterator[str]:
 def _assumptions(job: AddDiskJob) -> Iterator[str]:
     if job.added.writing_bytes:
         size = format_bytes(job.added.writing_bytes)
-        if any(zeroing_offload(job.cluster, disk).is_metadata_only for disk in job.added.created):
+        if job.time_range is not None and job.time_range.guess is Guess.TIMED_JOBS:
+            yield tr("The storage is as busy as it was when the earlier disks were created.")
+        elif any(zeroing_offload(job.cluster, disk).is_metadata_only for disk in job.added.created):
             yield tr("The node writes no zeros, because of ReFS or ODX. The time rests on one published test.")
         else:
             yield tr(
