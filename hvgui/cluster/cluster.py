@@ -180,6 +180,7 @@ class Cluster:
     accepted_risks: AcceptedRisks
     gaps: FactGaps
     node_drives: dict[NodeDriveKey, NodeDrive]
+    is_standalone: bool
 
     def __init__(self, record: ClusterRecord) -> None:
         fields = {name: getattr(record, name) for name in record.__struct_fields__}

@@ -30,6 +30,7 @@ from made_up.cluster import (
 from made_up.incident_night import incident_logs
 from made_up.measurements import history, samples
 from made_up.nights import NightLog, event_logs, patch, resync_history
+from made_up.one_host import server
 from made_up.sections import inventory
 
 FOLDER = Path(__file__).resolve().parents[2] / "resources" / "samples"
@@ -236,6 +237,7 @@ def files() -> dict[str, str]:
         "inherited-september.json": as_text(september),
         "inherited-october.json": as_text(october),
         "inherited-bad-night.json": as_text(morning),
+        "one-host.json": as_text(server()),
     }
 
 

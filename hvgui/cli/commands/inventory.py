@@ -360,11 +360,11 @@ def _save_examples(options: argparse.Namespace) -> int:
     if options.cluster or options.collected or options.output or options.anonymize:
         raise BadInputError("--examples doesn't read a cluster. Use it without a cluster, --file, -o and --anonymize.")
     try:
-        older, newer, night = save_inherited_inventories(options.examples, overwrite=options.force)
+        older, newer, night, host = save_inherited_inventories(options.examples, overwrite=options.force)
     except ValueError as error:
         raise BadInputError(str(error)) from None
     print_line(f"The inventories were saved as {older} and {newer}.")
-    print_line(f"{night} has a night with incidents.")
+    print_line(f"{night} has a night with incidents, and {host} one host without a cluster.")
     return SUCCESS
 
 

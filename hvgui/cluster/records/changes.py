@@ -102,6 +102,8 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     accepted_risks: AcceptedRisks = AcceptedRisks()
     gaps: FactGaps = FactGaps()
     node_drives: tuple[NodeDrive, ...] = ()
+    is_standalone: bool = False
+    """Whether it was read that this is one host without a cluster. It then has one node, and that node's name."""
 
     def __post_init__(self) -> None:
         """Use the heartbeat settings of the release if the cluster has none."""

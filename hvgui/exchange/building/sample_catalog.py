@@ -22,6 +22,8 @@ INHERITED_FILES = ("inherited-september.json", "inherited-october.json")
 """Its inventories, the older one first."""
 BAD_NIGHT_FILE = "inherited-bad-night.json"
 """A later reading of that cluster, after a night with incidents. It's no part of the sample."""
+ONE_HOST_FILE = "one-host.json"
+"""The reading of a single server without a cluster."""
 
 
 def sample_infos() -> tuple[SampleInfo, ...]:
@@ -69,9 +71,9 @@ def inherited_inventories() -> tuple[Path, ...]:
 
 
 def save_inherited_inventories(folder: Path, *, overwrite: bool = False) -> tuple[Path, ...]:
-    """Copy both inventories and the bad night into a folder, and return the copies. Raises ValueError."""
+    """Copy both inventories, the bad night and the host into a folder, and return the copies. Raises ValueError."""
     try:
-        examples = (*inherited_inventories(), shipped_file(f"samples/{BAD_NIGHT_FILE}"))
+        examples = [shipped_file(f"samples/{name}") for name in (*INHERITED_FILES, BAD_NIGHT_FILE, ONE_HOST_FILE)]
         contents = {folder / shipped.name: shipped.read_bytes() for shipped in examples}
         if not folder.is_dir():
             raise ValueError(f"The folder {folder} doesn't exist.")

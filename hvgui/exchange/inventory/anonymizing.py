@@ -47,6 +47,7 @@ from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerp
 from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG, SETUP_LOG, SYSTEM_LOG
 from hvgui.exchange.inventory.reading import inventory_sections, read_inventory
+from hvgui.exchange.inventory.sections.standalone import STANDALONE
 from hvgui.exchange.inventory.sections.storage_pool import REPAIR_JOB
 
 _MAX_TEXT_LENGTH = 4_096
@@ -133,8 +134,9 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
         "collected": _collected(root),
         "problems": [],
     }
-    if root.flag(IS_PARTIAL):
-        inventory[IS_PARTIAL] = True
+    for mark in (IS_PARTIAL, STANDALONE):
+        if root.flag(mark):
+            inventory[mark] = True
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
         inventory["utcOffsetMinutes"] = round(offset)

@@ -20,6 +20,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGaps, Topic
 from hvgui.cluster.records.joined_logs import packed_excerpts
 from hvgui.cluster.records.past_readings import Readings
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies
@@ -353,9 +354,14 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
         with_host_reserve(node, nodes.hosts.get(short_name(node.name)), measured.sample_of_node(node.name), findings)
         for node in nodes.records
     ]
+    quorum = QuorumSettings(QuorumModel.NODE_MAJORITY)
+    if not nodes.is_standalone:
+        quorum = with_preferred_site(quorum_of(root, storage.luns, profile, findings), cluster_section)
+    name, domain = _name_and_domain(cluster_section, nodes)
     record = ClusterRecord(
-        name=cluster_section.text("Name") or "Imported cluster",
-        domain=cluster_section.text("Domain"),
+        name=name,
+        domain=domain,
+        is_standalone=nodes.is_standalone,
         profile=profile,
         nodes=with_fault_domains(
             with_votes(fit_node_memory(nodes_with_reserves, _assigned_bytes_by_node(vms), findings), root, profile),
@@ -368,7 +374,7 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
         node_drives=node_drives_of(nodes, findings),
         networks=tuple(networks.records),
         links=tuple(networks.links),
-        quorum=with_preferred_site(quorum_of(root, storage.luns, profile, findings), cluster_section),
+        quorum=quorum,
         heartbeat=heartbeat_of(cluster_section, profile, findings),
         switches=switches.records,
         migration=msgspec.structs.replace(
@@ -398,6 +404,12 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
     record = with_san_paths(record, root, nodes, storage.listed, findings)
     report_missing_votes(record, findings)
     return with_yielded_vote(record), ImportedParts(root, nodes, storage, vm_reader, witness, measured)
+
+
+def _name_and_domain(cluster_section: PsObject, nodes: InventoryNodes) -> tuple[str, str]:
+    if nodes.is_standalone:
+        return nodes.records[0].name, nodes.records[0].domain
+    return cluster_section.text("Name") or "Imported cluster", cluster_section.text("Domain")
 
 
 def _assigned_bytes_by_node(vms: list[VirtualMachine]) -> dict[NodeId, int]:

@@ -59,6 +59,7 @@ from hvgui.exchange.inventory.sections.roles_and_rules import (
     settings_of_cluster,
     settings_of_host,
 )
+from hvgui.exchange.inventory.sections.standalone import CLUSTER_SECTIONS, STANDALONE
 from hvgui.exchange.inventory.sections.storage_pool import pool_sections
 from hvgui.exchange.inventory.sections.virtual_machines import storage_pause_table, vm_settings_table
 from hvgui.requests.failover.failover_policy import MOVE_TYPES
@@ -185,6 +186,9 @@ def inventory_of(
         ],
         **gap_sections(cluster),
     }
+    if record.is_standalone:
+        inventory = {section: value for section, value in inventory.items() if section not in CLUSTER_SECTIONS}
+        inventory[STANDALONE] = True
     if logs:
         inventory[INCIDENT_LOGS] = [excerpt_table(excerpt) for excerpt in logs]
     return inventory

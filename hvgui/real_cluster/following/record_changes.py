@@ -8,7 +8,7 @@ from hvgui.cluster.records.changes import Changes, ClusterRecord, Record, Settin
 
 _REMOVABLE = ("tasks", "vms", "volumes", "detached_disks", "nodes")
 _REMOVED_WITH_NODES = ("links", "paths", "node_drives")
-_FIXED = ("name", "domain", "surroundings", "first_day", "shared_volumes_enabled")
+_FIXED = ("name", "domain", "surroundings", "first_day", "shared_volumes_enabled", "is_standalone")
 
 
 def changes_between(old: ClusterRecord, new: ClusterRecord) -> Changes | None:

@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.building.sample_catalog import (
     BAD_NIGHT_FILE,
     INHERITED_FILES,
+    ONE_HOST_FILE,
     inherited_inventories,
     save_inherited_inventories,
 )
@@ -29,7 +30,8 @@ def test_shipped_files_are_those_of_the_script_and_small() -> None:
     written = write_inherited_cluster.files()
     assert [name for name in shipped if shipped[name] != written[name]] == []
     assert sum(map(len, shipped.values())) < 1_000_000
-    assert shipped_file(f"samples/{BAD_NIGHT_FILE}").read_text(encoding="utf-8") == written[BAD_NIGHT_FILE]
+    for name in (BAD_NIGHT_FILE, ONE_HOST_FILE):
+        assert shipped_file(f"samples/{name}").read_text(encoding="utf-8") == written[name]
 
 
 @pytest.mark.thorough
@@ -73,8 +75,11 @@ def test_saving_the_files_replaces_no_other_file(tmp_path: Path, capsys: pytest.
     assert "already exists" in capsys.readouterr().err
     assert (older.exists(), newer.read_text(encoding="utf-8")) == (False, "mine")
     assert main(["collect", "--examples", str(tmp_path), "--force"]) == 0
-    assert save_inherited_inventories(tmp_path) == (older, newer, tmp_path / BAD_NIGHT_FILE), (
-        "the same files may be saved again"
-    )
+    assert save_inherited_inventories(tmp_path) == (
+        older,
+        newer,
+        tmp_path / BAD_NIGHT_FILE,
+        tmp_path / ONE_HOST_FILE,
+    ), "the same files may be saved again"
     assert main(["collect", "--examples", str(tmp_path / "missing")]) == 2
     assert main(["collect", "OFFICE", "--examples", str(tmp_path)]) == 2

@@ -151,6 +151,19 @@ TOPICS: dict[Topic, TopicRules] = {
 }
 """The failure of a node asks several questions: failover, quorum and storage."""
 
+NEED_A_CLUSTER = frozenset(
+    (
+        *(Topic.NODES, Topic.NODE_STATES, Topic.CLUSTER_CONDITION, Topic.HEARTBEATS, Topic.FAULT_DOMAINS),
+        *(Topic.QUORUM, Topic.WITNESS_STATE, Topic.WITNESS_FAULT, Topic.VOTES, Topic.VOTING_NODE),
+        *(Topic.ROLES, Topic.ROLE_STATES, Topic.PRIORITIES, Topic.MOVE_TYPES, Topic.AFFINITY_RULES, Topic.GROUP_SETS),
+        *(Topic.POSSIBLE_OWNERS, Topic.CONFIGURATION_OWNERS, Topic.PREFERRED_OWNERS),
+        *(Topic.MIGRATION_SETTINGS, Topic.LIVE_MIGRATION, Topic.MIGRATION_PORTS, Topic.MIGRATION_ENABLED),
+        *(Topic.NETWORKS, Topic.NETWORK_STATES, Topic.PARTITION, Topic.LINK_SPEEDS),
+        *(Topic.VOLUMES, Topic.VOLUME_STATES, Topic.VOLUME_ACCESS, Topic.CLUSTER_DISKS),
+        *(Topic.POOL, Topic.HEALTH_FAULTS, Topic.UNSHARED_DISKS),
+    )
+)
+"""The facts that a standalone host doesn't have, so that it can't lack them."""
 DOUBTS_ABOUT_FAULTS = frozenset(
     (
         *(Topic.NODE_FAULT, Topic.VM_FAULT, Topic.WITNESS_FAULT, Topic.PARTITION, Topic.NUMA, Topic.LIVE_MIGRATION),

@@ -31,7 +31,7 @@ from hvgui.cluster.records.sources import WHOLE_WEEKS, Input
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.gap_topics import TOLD_BY_CLUSTER, TOPICS, About
+from hvgui.cluster.rules.knowledge.gap_topics import NEED_A_CLUSTER, TOLD_BY_CLUSTER, TOPICS, About
 from hvgui.cluster.rules.knowledge.sources import Subject, origin_of
 from hvgui.cluster.rules.node_drives import system_drive_of
 from hvgui.cluster.rules.numa import exceeds_numa_memory, exceeds_numa_processors
@@ -243,6 +243,8 @@ class _GapSearch:
     def _applies(self, topic: Topic, cause: GapCause) -> bool:
         """Return whether this cluster can lack facts of a topic at all."""
         cluster = self._cluster
+        if cluster.is_standalone and topic in NEED_A_CLUSTER:
+            return False
         if topic in _NEEDED_BY:
             return any(map(_NEEDED_BY[topic], cluster.vms.values()))
         if topic is Topic.QUORUM:
@@ -455,7 +457,8 @@ class _GapSearch:
         for setting, paths in OPTIONAL_PROPERTIES.items():
             section, _, name = paths[0].partition(".")
             if section == "cluster":
-                if not any(entry.has(name) for entry in entries_at(self._root, section)):
+                is_read = any(entry.has(name) for entry in entries_at(self._root, section))
+                if not is_read and not self._cluster.is_standalone:
                     yield AbsentSetting(setting)
             elif subjects := self._lacking_all(paths):
                 yield AbsentSetting(setting, subjects)
@@ -535,7 +538,8 @@ class _GapSearch:
         if off := [vm.id for vm in cluster.vms.values() if vm.id not in parts.vms.listed and not vm.assigned_bytes]:
             self._add(Topic.VM_DISKS, missing, _Scope(vms=off))
         # A real cluster without VMs still has groups of its own.
-        is_empty = root.has("vms") and (root.raw("groups") or root.text("collector") == WRITTEN_BY_HVGUI)
+        is_whole = root.raw("groups") or cluster.is_standalone or root.text("collector") == WRITTEN_BY_HVGUI
+        is_empty = root.has("vms") and is_whole
         if not cluster.vms and not is_empty:
             self._add(Topic.VMS, missing, _Scope())
         names = {

@@ -9,6 +9,7 @@ from hvgui.exchange.inventory.format.powershell_json import Value, as_list, clea
 from hvgui.exchange.inventory.reading import FORMAT_NAME
 from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
+from hvgui.exchange.inventory.sections.standalone import STANDALONE
 
 JsonObject = dict[str, Value]
 
@@ -42,5 +43,8 @@ def name_key(entry: JsonObject) -> str:
 
 
 def members_of(inventory: JsonObject) -> dict[str, JsonObject]:
-    """Return the entries of the cluster's nodes by their keys."""
+    """Return the entries of the cluster's nodes by their keys. A host without a cluster is its only node."""
+    if inventory.get(STANDALONE) and not inventory.get("nodes"):
+        hosts = entries_in(inventory, "hosts")
+        return {node_key(host): {"Name": host.get("ComputerName"), "State": "Up"} for host in hosts}
     return {short_name(clean_text(node.get("Name"))): node for node in entries_in(inventory, "nodes")}

@@ -31,6 +31,7 @@ from hvgui.exchange.inventory.merging.entries import (
 from hvgui.exchange.inventory.merging.failed_queries import keep_values_of_failed_queries, queries_of
 from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 from hvgui.exchange.inventory.sections.roles_and_rules import InventoryRoles, Role
+from hvgui.exchange.inventory.sections.standalone import STANDALONE
 
 _PER_NODE_SECTIONS = ("samples", "errorLogs", "replicaCertificates")
 """The sections whose entries each come from one node."""
@@ -118,6 +119,8 @@ class _InventoryMerge:
         if self._is_whole:
             return dict(self._new)
         if self._extent.cluster:
+            # The host may have joined a cluster since.
+            self._old.pop(STANDALONE, None)
             return self._old | self._new
         sections = dict(self._old)
         if self._new.get(IS_PARTIAL):

@@ -64,7 +64,9 @@ class InventoryNetworks:
         self.records = [
             self._network(self._ids[name.lower()], name, entry, with_gateway) for name, entry in named.items()
         ]
-        if not self.records:
+        if not self.records and nodes.is_standalone:
+            self.records = [Network(NetworkId(0), "Network", has_gateway=True)]
+        elif not self.records:
             findings.missing(
                 "networks", "The inventory contains no cluster networks. One client network was assumed on every node."
             )
@@ -90,10 +92,9 @@ class InventoryNetworks:
             return matched
         clients = [network for network in self.records if network.role is NetworkRole.CLUSTER_AND_CLIENT]
         chosen = min(clients or self.records, key=lambda network: (not network.has_gateway, network.id))
-        self._findings.assumed(
-            f"The cluster network of the virtual switch '{switch}' couldn't be determined. {chosen.name} was assumed.",
-            where,
-        )
+        if not self._nodes.is_standalone:
+            text = f"The cluster network of the virtual switch '{switch}' couldn't be determined."
+            self._findings.assumed(f"{text} {chosen.name} was assumed.", where)
         return chosen.id
 
     def _migration_order(self, cluster: PsObject, named: dict[str, PsObject]) -> tuple[NetworkId, ...] | None:
@@ -196,7 +197,7 @@ class InventoryNetworks:
         return networks
 
     def _links(self, interfaces: list[PsObject]) -> list[Link]:
-        if not interfaces:
+        if not interfaces and not self._nodes.is_standalone:
             self._findings.missing(
                 "networkInterfaces",
                 "The inventory contains no network interfaces. Every node was connected to every network.",

@@ -39,6 +39,7 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.enumerations import FAULT_DOMAINS, NODE_STATES
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject, Value, as_number, clean_text
 from hvgui.exchange.inventory.format.properties import bad_states
+from hvgui.exchange.inventory.sections.standalone import reads_as_standalone
 from hvgui.requests.vms.gpus import MAX_GPUS, MAX_PARTITIONS
 
 MAX_NODES = 4_096
@@ -69,10 +70,17 @@ class InventoryNodes:
         self.hosts = self._by_name(root, "hosts", ("ComputerName", "Name", "PSComputerName"))
         listed = self._by_name(root, "nodes", ("Name", "NodeName"))
         names = {key: entry.text("Name", "NodeName") for key, entry in listed.items()}
+        if not listed:
+            names = self._names_without_cluster(vms)
+        self.is_standalone = reads_as_standalone(root, vms, len(names.keys() | self.hosts.keys()), findings)
+        """Whether the only node is a host without a cluster."""
         if listed:
             self._report_hosts_outside_cluster(listed)
-        else:
-            names = self._names_without_cluster(vms)
+        elif names and not self.is_standalone:
+            first = ", ".join(list(names.values())[:10])
+            findings.missing(
+                "nodes", f"The inventory contains no cluster nodes. They were derived from hosts and VMs: {first}."
+            )
         if len(names) > MAX_NODES:
             raise InventoryError(f"The inventory contains {len(names):,} nodes, but the maximum is {MAX_NODES:,}.")
         self._ids = {key: NodeId(row) for row, key in enumerate(names)}
@@ -148,11 +156,6 @@ class InventoryNodes:
                 names.setdefault(short_name(name), name)
         if not names and vms:
             names = {"node1": "NODE1"}
-        if names:
-            first = ", ".join(list(names.values())[:10])
-            self._findings.missing(
-                "nodes", f"The inventory contains no cluster nodes. They were derived from hosts and VMs: {first}."
-            )
         return names
 
     def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str) -> Node:

@@ -357,6 +357,8 @@ class InventoryVms:
         return chosen
 
     def _is_clustered(self, entry: PsObject, name: str, role: Role | None) -> bool:
+        if self._nodes.is_standalone:
+            return False
         is_marked = entry.flag("IsClustered")
         if role is not None:
             if is_marked is False:

@@ -275,14 +275,15 @@ class ReadClusterPage(FilePage):
     def copy_examples(self, folder: str) -> None:
         """Save the sample's inventories, and select the one to read next."""
         try:
-            older, newer, night = save_inherited_inventories(Path(folder))
+            older, newer, night, host = save_inherited_inventories(Path(folder))
         except ValueError as error:
             self.answer.show_sentence(str(error), Rating.BAD)
             return
         self.file.value = older if self._lab is None else newer
         template = "{older} and {newer} were saved in {folder}, and {night} with a night of incidents."
         sentence = tr(template, older=older.name, newer=newer.name, night=night.name, folder=folder)
-        self.answer.show_sentence(sentence, Rating.GOOD)
+        about_host = tr("{host} is one host without a cluster.", host=host.name)
+        self.answer.show_sentence(f"{sentence} {about_host}", Rating.GOOD)
 
     def _copy_collector(self, path: str) -> None:
         try:

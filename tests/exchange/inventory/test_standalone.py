@@ -1,0 +1,84 @@
+"""A host without a cluster: the fact is read, kept wherever an inventory goes, and never guessed."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from hvgui import Lab
+from hvgui.cluster.records.gaps import GapCause, Topic
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory
+from hvgui.exchange.inventory.extent import ReadingExtent
+from hvgui.exchange.inventory.merging.merge import merged_inventory
+from hvgui.exchange.inventory.writing import inventory_of
+from one_host import desktop, half_read, host_file, host_record, server
+
+Json = dict[str, Any]
+
+
+@pytest.mark.parametrize("inventory", [server(), desktop(), server() | {"vms": [], "samples": []}])
+def test_sound_host_is_a_cluster_of_one_node_without_gaps(inventory: Json) -> None:
+    del inventory["nodes"]
+    record = host_record(inventory)
+    assert record.is_standalone
+    assert [node.name for node in record.nodes] == [record.name]
+    assert not any(vm.highly_available for vm in record.vms)
+    assert (record.gaps.gaps, record.gaps.faults, record.gaps.absent) == ((), (), ())
+
+
+def test_failed_queries_of_a_host_are_gaps() -> None:
+    gaps = host_record(half_read(server())).gaps.gaps
+    failed = {gap.topic for gap in gaps if gap.cause is GapCause.FAILED}
+    assert failed >= {Topic.NODE_DRIVES, Topic.SWITCHES, Topic.RECENT_ERRORS, Topic.DISK_SIZES}
+    assert Topic.UNKNOWN_QUERY not in failed
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"standalone": None},
+        {"standalone": "perhaps"},
+        {"nodes": [{"Name": "MILL-HV1"}, {"Name": "MILL-HV2"}]},
+        {"groups": [{"Name": "Cluster Group"}]},
+        {"vms": [server()["vms"][0] | {"IsClustered": True}]},
+    ],
+)
+def test_host_is_not_standalone_unless_that_was_read_and_nothing_contradicts_it(change: Json) -> None:
+    record = host_record(server() | change)
+    assert not record.is_standalone
+    assert Topic.QUORUM in {gap.topic for gap in record.gaps.gaps}
+
+
+def test_fact_survives_writing_and_anonymizing(tmp_path: Path) -> None:
+    anonymous, _ = anonymize_inventory(host_file(tmp_path))
+    assert b"MILL" not in anonymous
+    for copy in (inventory_of(host_record()), json.loads(anonymous)):
+        record = host_record(copy)
+        assert (record.is_standalone, len(record.vms), len(record.node_drives)) == (True, 7, 3)
+        assert {gap.cause for gap in record.gaps.gaps} <= {GapCause.NOT_ASKED}
+
+
+@pytest.mark.thorough
+def test_fact_is_stored_in_a_lab_file(tmp_path: Path) -> None:
+    Lab.inventory(host_file(tmp_path)).save(tmp_path / "host.hvlab")
+    assert Lab.open(tmp_path / "host.hvlab").world.cluster.is_standalone
+
+
+@pytest.mark.parametrize("extent", [None, ReadingExtent(cluster=True), ReadingExtent(nodes=("MILL-HV1",))])
+def test_merging_keeps_the_fact_and_the_vms(extent: ReadingExtent | None) -> None:
+    known = server()
+    read = half_read(server())
+    del known["nodes"], read["nodes"]
+    merged = merged_inventory(json.dumps(known).encode(), json.dumps(read).encode(), extent)
+    record = host_record(json.loads(merged))
+    assert (record.is_standalone, len(record.vms)) == (True, 7)
+
+
+def test_merging_drops_the_fact_when_the_host_has_joined_a_cluster() -> None:
+    joined = server() | {"cluster": {"Name": "MILL"}}
+    del joined["standalone"]
+    merged = merged_inventory(json.dumps(server()).encode(), json.dumps(joined).encode(), ReadingExtent(cluster=True))
+    assert not host_record(json.loads(merged)).is_standalone
