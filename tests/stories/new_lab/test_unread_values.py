@@ -28,6 +28,8 @@ from hvgui.requests.core.powershell import NOTHING
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.simulation import Lab
+from read_in_full import imported
+from two_worlds import unread_node
 from user_actions import answer_text, label_text, open_settings, run_command, select_object, visible_widget
 
 
@@ -172,3 +174,11 @@ def test_dynamic_memory_sends_an_assumed_buffer_that_is_entered(qtbot, furnished
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
     (request,) = dialog.job.draft.wanted
     assert request.statements(app.window.context.cluster).endswith("Set-VMMemory -Buffer 20")
+
+
+@pytest.mark.thorough
+def test_settings_of_the_nodes_that_were_read_stay_known(furnished, tmp_path):
+    app = furnished(imported(unread_node(), tmp_path).world.cluster.record())
+    page = open_settings(app, "migration", Ref(Kind.CLUSTER))
+    assert not page.is_wholly_unread(page.cluster, page.cluster)
+    assert page.unread_facts() == ["the live migration settings of ELM"]

@@ -9,6 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import Transport, capabilities
+from hvgui.cluster.rules.knowledge.facts import unread_names
 from hvgui.cluster.rules.live_migration import (
     live_migration_default,
     move_type_threshold,
@@ -16,6 +17,7 @@ from hvgui.cluster.rules.live_migration import (
     transport_of,
 )
 from hvgui.cluster.values.ids import NetworkId
+from hvgui.cluster.values.names import list_names
 from hvgui.gui.commands.request_commands import why_not
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.style.translate import tr
@@ -39,6 +41,18 @@ class MigrationSettingsPage(SettingsPage[Cluster]):
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Say how many live migrations run at once."""
         return tr("{count} at a time per node", count=live_migration_default(cluster))
+
+    @classmethod
+    def is_wholly_unread(cls, cluster: Cluster, _record: object) -> bool:
+        """The page shows the settings of the nodes that were read."""
+        return all(unread_names(cluster, cls.topics, node) for node in cluster.nodes.values() if node.is_member)
+
+    def unread_facts(self) -> list[str]:
+        members = [node for node in self.cluster.nodes.values() if node.is_member]
+        unread = [node.name for node in members if unread_names(self.cluster, self.topics, node)]
+        if 0 < len(unread) < len(members):
+            return [tr("the live migration settings of {nodes}", nodes=list_names(unread, 3))]
+        return super().unread_facts()
 
     def why_locked(self) -> str:
         return why_not(SetMigrationSettings())(self.subject.context)
