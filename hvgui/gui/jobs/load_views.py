@@ -12,6 +12,7 @@ import numpy as np
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
@@ -41,6 +42,7 @@ from hvgui.gui.jobs.waiting import (
     storage_around,
     usual_latency_seconds,
 )
+from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.preview import BytesLeft, Metric, TaskTraffic
@@ -160,6 +162,7 @@ def _waiting_view(job: Job[Any], places: Sequence[StoragePlace | None]) -> Graph
         "How long {count} other VMs wait for {storage}",
         storage=list_names([storage.name for storage in storages], 2),
     )
+    title = marked(title, is_latency_assumed(job.cluster))
     limits = []
     if len(storages) == 1 and (usual_seconds := usual_latency_seconds(job, storages[0])):
         limits.append(LimitLine(usual_seconds, tr("Usually {time}", time=Quantity.LATENCY.text_of(usual_seconds))))

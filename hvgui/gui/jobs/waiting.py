@@ -18,11 +18,13 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.views import measured_line
+from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.style.translate import counted, tr
 
 _NOTICEABLY_SLOWER = 1.5
@@ -160,4 +162,5 @@ def wait_figures(job: Job[Any], *places: StoragePlace | None) -> Iterator[Figure
     for storage in slowed_storage(job, *places)[:1]:
         _, latencies = measured_line(job, storage.latency_metric)
         if len(latencies) and latencies[-1] > 0.0:
-            yield Figure(Quantity.LATENCY.text_of(float(latencies[-1])), tr("others wait"))
+            label = marked(tr("others wait"), is_latency_assumed(job.cluster))
+            yield Figure(Quantity.LATENCY.text_of(float(latencies[-1])), label)

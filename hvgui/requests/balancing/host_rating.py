@@ -38,6 +38,7 @@ from hvgui.cluster.rules.numa import nodes_without_spanning
 from hvgui.cluster.rules.switches import NetworkOutages, macs_left, uncommon_switches
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
@@ -643,6 +644,9 @@ def _is_assumed(cluster: Cluster, left: Left, machine: VirtualMachine, node: Nod
         links = (cluster.links.get((node, network)) for network in cluster.networks)
         if any(link is not None and rests_on_stand_in(cluster, link, Input.LINK_SPEED) for link in links):
             return True
+    sans = cluster.sans.values()
+    if left.resource is Resource.DISK and any(rests_on_stand_in(cluster, san, Input.STORAGE_SPEED) for san in sans):
+        return True
     inputs = _INPUTS[left.resource]
     return any(rests_on_stand_in(cluster, record, *inputs) for record in (machine, cluster.nodes[node]))
 
@@ -658,7 +662,8 @@ def _headroom_text(lefts: tuple[Left, ...]) -> str:
     scarcest = lefts[0]
     if scarcest.resource in _MAIN_RESOURCE_TEXTS:
         return text
-    return f"{text}, {_OTHER_RESOURCE_TEXTS[scarcest.resource].format(by_resource[scarcest.resource])}"
+    other = _OTHER_RESOURCE_TEXTS[scarcest.resource].format(by_resource[scarcest.resource])
+    return f"{text}, {marked(other, scarcest.is_assumed)}"
 
 
 def stars_of(left: float, policy: Policy) -> float:

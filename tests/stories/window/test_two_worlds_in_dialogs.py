@@ -6,6 +6,7 @@ import itertools
 import re
 import uuid
 from collections.abc import Iterator, Sequence
+from copy import deepcopy
 from pathlib import Path
 from unittest import mock
 
@@ -16,20 +17,25 @@ from shiboken6 import isValid
 
 from every_dialog import dialogs_of, wait_for_all_work
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.ids import SanId
 from hvgui.gui.commands.command import Command
 from hvgui.gui.features.storage.pool import commands as pool
 from hvgui.gui.features.vms.import_export import export_form
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.corrections import EnterCopyTime
 from lockstep import LockstepBot
 from read_in_full import vm_in
 from shown_things import shown_in, window_on
 from two_worlds import (
+    ENTERED_SPEED,
     IN_EVERY_IMPORT,
     Json,
     Shown,
     in_both_worlds,
+    measured_loads,
     under_note,
     unmarked_differences,
     unread_figures,
@@ -77,12 +83,20 @@ def _shown_in(dialog: QDialog, name: str) -> list[Shown]:
 
 
 def _worlds(
-    qtbot: LockstepBot, application: QApplication, inventory: Json, commands: Sequence[Command], folder: Path
+    qtbot: LockstepBot,
+    application: QApplication,
+    inventory: Json,
+    commands: Sequence[Command],
+    folder: Path,
+    entered: Request | None = None,
 ) -> tuple[list[Shown], list[Shown]]:
     def look(path: Path) -> list[Shown]:
         shown = []
         new_ids = (uuid.UUID(int=number, version=4) for number in itertools.count(1))
-        with mock.patch.object(uuid, "uuid4", lambda: next(new_ids)), window_on(qtbot, application, path) as app:
+        with (
+            mock.patch.object(uuid, "uuid4", lambda: next(new_ids)),
+            window_on(qtbot, application, path, entered) as app,
+        ):
             preferred = _least_known(app.window.context.cluster)
             for name, dialog in dialogs_of(app, commands, with_pages=True, preferred=preferred):
                 wait_for_all_work(qtbot, app, dialog)
@@ -90,7 +104,8 @@ def _worlds(
                     shown += _shown_in(dialog, name)
         return shown
 
-    return in_both_worlds(inventory, folder, look, keeping=IN_EVERY_IMPORT)
+    # What the user has entered of the storage must replace its stand-ins.
+    return in_both_worlds(inventory, folder, look, keeping=IN_EVERY_IMPORT if entered is None else ("demand_share",))
 
 
 def _dialog_names(world: list[Shown]) -> set[str]:
@@ -166,3 +181,25 @@ def test_dialogs_of_a_pool_mark_what_rests_on_a_stand_in(
     faults = unmarked_differences(first, second)
     assert not faults, "\n".join(faults)
     assert "pool.new-volume" in _dialog_names(first)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    "entered", [EnterCopyTime(SanId(0), 100 * 10**9, 2400.0), ENTERED_SPEED], ids=["copy", "speed"]
+)
+def test_jobs_on_storage_claim_no_more_than_was_entered(
+    qtbot: LockstepBot, styled_application: QApplication, tmp_path: Path, entered: Request
+) -> None:
+    """A copy this slow only crowds the SAN of the second world. Neither may take that to clear the other VMs."""
+    commands = [command for command in COMMANDS if command.id in ("vm.move-storage", "vm.add-disk", "file.import-vm")]
+    inventory = measured_loads()
+    volume = deepcopy(inventory["sharedVolumes"][0]) | {"Name": "Cluster Disk 2"}
+    volume["SharedVolumeInfo"][0]["FriendlyVolumeName"] = r"C:\ClusterStorage\Volume2"
+    inventory["sharedVolumes"].append(volume)
+    first, second = _worlds(qtbot, styled_application, inventory, commands, tmp_path, entered)
+    faults = unmarked_differences(first, second)
+    assert not faults, "\n".join(faults)
+    assert len(_dialog_names(first)) == 3
+    for world in (first, second):
+        warned = _dialog_names([shown for shown in world if re.search("slow down|slower disks", shown.text)])
+        assert warned == {"vm.move-storage", "file.import-vm"}

@@ -47,6 +47,7 @@ from hvgui.gui.widgets.controls import Explanation, push_button
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, text
 from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
 from hvgui.gui.widgets.forms.section import Section
+from hvgui.requests.balancing.host_rating import Resource
 from hvgui.requests.checks.new_vm_checks import LONGEST_NAME, files_bytes
 from hvgui.requests.checks.volume_choice import local_destination
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
@@ -404,7 +405,9 @@ class ImportForm(FormPage):
     def _offer_nodes(self) -> None:
         for target in self.plan.targets:
             if target.node == self.plan.copies[0].vm.owner:
-                is_assumed = self._has_assumed_hardware() or any(left.is_assumed for left in target.lefts)
+                # The explanation marks the disk throughput itself, where it names that.
+                lefts = (left for left in target.lefts if left.resource is not Resource.DISK)
+                is_assumed = self._has_assumed_hardware() or any(left.is_assumed for left in lefts)
                 self.node.details["tip"] = marked(target.explanation, is_assumed)
         self.node.offer(node_choices(self._bridge.cluster, self.plan))
 
