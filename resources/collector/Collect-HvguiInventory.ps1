@@ -1,7 +1,7 @@
 #requires -Version 2.0
 <#
 .SYNOPSIS
-    Writes an inventory of a Hyper-V failover cluster to a JSON file for hvgui.
+    Writes an inventory of a Hyper-V failover cluster, or of one host without a cluster, to a JSON file for hvgui.
 
 .DESCRIPTION
     Queries the FailoverClusters, Hyper-V and Storage modules and WMI for the cluster, its nodes, networks, storage and
@@ -18,6 +18,10 @@
     of the file shares that VMs are stored on:
 
         powershell -ExecutionPolicy Bypass -File Collect-HvguiInventory.ps1 -Cluster OFFICE -OutFile office.json
+
+    A computer counts as a host without a cluster if it has no Cluster service; or if that service is disabled and
+    none of its VMs is clustered. On that host itself, also with Windows 10 or 11, the script needs no domain, WinRM or
+    FailoverClusters module. Run it there as a member of Hyper-V Administrators, or in an elevated PowerShell.
 
     It works from Windows Server 2008 R2 to 2025. Without the Hyper-V module, as on 2008 R2, it queries the WMI
     provider of each node instead, and also if WinRM fails. That returns less detail, and hvgui lists what is missing.
@@ -36,7 +40,8 @@
     replaces every name, and drops the messages.
 
 .PARAMETER Cluster
-    The name of the cluster or of one of its nodes. The default is the cluster that this computer belongs to.
+    The name of the cluster or of one of its nodes, or of a host without a cluster. The default is this computer, or
+    the cluster that it belongs to.
 
 .PARAMETER OutFile
     The file to write. The default is <cluster>-inventory.json in the current folder.
@@ -89,7 +94,8 @@
 
 .NOTES
     Exit codes: 0 success, 1 other error, 3 a module is missing, 4 the cluster wasn't found, 5 access is denied, 6 the
-    file can't be written, 7 application control restricts PowerShell to constrained language.
+    file can't be written, 7 application control restricts PowerShell to constrained language, 8 Hyper-V isn't
+    installed, 9 the account has no rights to Hyper-V.
 #>
 param(
     [string] $Cluster = '',
@@ -120,7 +126,7 @@ if ($args.Count -gt 0) {
 
 $FormatName = 'hvgui-inventory'
 $FormatVersion = 1
-$CollectorVersion = '3.3'
+$CollectorVersion = '3.4'
 
 # This script and the parallel session that queries each node both need everything below.
 $Functions = {
@@ -653,9 +659,11 @@ function Add-HyperVHost {
             }
         }
     }
-    $Table['MigrationNetworks'] = Invoke-Question ($Node + ': Get-VMMigrationNetwork') {
-        foreach ($network in @(Hyper-V\Get-VMMigrationNetwork -ComputerName (Get-Address $Node))) {
-            Get-Fields $network @('Subnet', 'Priority')
+    if (-not $Addresses['IsStandalone']) {
+        $Table['MigrationNetworks'] = Invoke-Question ($Node + ': Get-VMMigrationNetwork') {
+            foreach ($network in @(Hyper-V\Get-VMMigrationNetwork -ComputerName (Get-Address $Node))) {
+                Get-Fields $network @('Subnet', 'Priority')
+            }
         }
     }
     $Table['Switches'] = Invoke-Question ($Node + ': Get-VMSwitch') {
@@ -907,7 +915,9 @@ function Get-LocalDriveTables {
     $mountPoints = @()
     # A single volume is the system drive.
     if ($volumes.Count -gt 1) {
-        $partitions = @(Get-Instances $Node 'MSCluster_DiskPartition' '' 'root\MSCluster')
+        if (-not $Addresses['IsStandalone']) {
+            $partitions = @(Get-Instances $Node 'MSCluster_DiskPartition' '' 'root\MSCluster')
+        }
         $mountPoints = @(Get-Instances $Node 'Win32_MountPoint')
     }
     foreach ($volume in @($volumes | Where-Object { -not (Test-ClusterVolume $_ $partitions) })) {
@@ -1179,7 +1189,7 @@ function Get-ServiceTable {
 
 function Get-CheckpointTable {
     param($Checkpoint, $Images, $Sizes)
-    $table = Get-Fields $Checkpoint @('Name', 'Id', 'ParentSnapshotId', 'CreationTime', 'State', 'ProcessorCount', 'SnapshotType')
+    $table = Get-Fields $Checkpoint @('Name', 'Id', 'ParentSnapshotId', 'CreationTime', 'State', 'ProcessorCount', 'SnapshotType', 'IsAutomaticCheckpoint')
     $table['HardDrives'] = @($Checkpoint.HardDrives | Where-Object { $_ } | ForEach-Object { Get-DriveTable $_ $Images $Sizes })
     return $table
 }
@@ -1580,6 +1590,7 @@ function Get-WmiCheckpointTables {
             $table['Name'] = [string] $settings.ElementName
             $table['Id'] = $id
             $table['ParentSnapshotId'] = (Get-IdIn $settings.Parent 'InstanceID') -replace '^Microsoft:', ''
+            $table['IsAutomaticCheckpoint'] = [bool] $settings.IsAutomaticSnapshot
             $table['HardDrives'] = @(Get-WmiDriveTables $Provider $settings)
             $table
         }
@@ -1756,7 +1767,9 @@ function Get-NodeAnswers {
         if ($hasDevices -and (Get-Command -Name Hyper-V\Get-VMSecurity -ErrorAction SilentlyContinue)) {
             Add-TpmCertificates $Node $table
         }
-        if (Get-Command -Name Hyper-V\Get-VMSan -ErrorAction SilentlyContinue) {
+        # A desktop has the cmdlet, but no virtual Fibre Channel.
+        $isDesktop = $table['OperatingSystem']['InstallationType'] -eq 'Client'
+        if (-not $isDesktop -and (Get-Command -Name Hyper-V\Get-VMSan -ErrorAction SilentlyContinue)) {
             Add-VirtualSans $Node $table
         }
         $vms = Invoke-Question ($Node + ': VMs') {
@@ -1777,6 +1790,7 @@ function Get-NodeAnswers {
         $vms = Invoke-Question ($Node + ': VMs') { Get-WmiVmTables $Node $version $WithoutNotes }
     }
     $answers = @{ Node = $Node; Count = @($vms).Count; Version = $version; VmTables = $vms }
+    $answers['VmProblem'] = Get-FirstOf @($Problems | Where-Object { $_['where'] -eq ($Node + ': VMs') })
     $answers['Shares'] = @(Get-SharesInUse $table $vms)
     # The node's time ends with its offset from UTC in minutes: 20260314093000.000000+060.
     if ([string] $system.LocalDateTime -match '[+-]\d{3}$') {
@@ -1787,6 +1801,104 @@ function Get-NodeAnswers {
     }
     $answers['ProblemCount'] = $Problems.Count
     return $answers
+}
+
+# ----- Telling a host from a node -------------------------------------------------------------------------------------
+
+function Test-ThisComputer {
+    param([string] $Name)
+    if (@('', '.', 'localhost', '127.0.0.1', '::1', $env:COMPUTERNAME) -contains $Name) {
+        return $true
+    }
+    if ($Name.Split('.')[0] -ne $env:COMPUTERNAME) {
+        return $false
+    }
+    $system = Get-WmiObject -Class Win32_ComputerSystem -ComputerName $env:COMPUTERNAME
+    return $Name -eq ($env:COMPUTERNAME + '.' + $system.Domain)
+}
+
+# The Vms that the module lists, or a Failure. Neither, without the module.
+function Get-ListedVms {
+    param([string] $Node, [string] $Version)
+    try {
+        if (Import-HyperV $Version) {
+            return @{ Vms = @(Hyper-V\Get-VM -ComputerName (Get-Address $Node)) }
+        }
+        return @{}
+    }
+    catch {
+        return @{ Failure = $_ }
+    }
+}
+
+# Without rights, Hyper-V's classes give no rows and no error. A host without VMs still has its management service.
+function Get-HyperVObstacle {
+    param([string] $Node, [string] $Version)
+    try {
+        if (@(Get-Instances $Node 'Msvm_VirtualSystemManagementService' '' (Get-HyperVNamespace $Version)).Count -gt 0) {
+            return
+        }
+    }
+    catch {
+        if ((Get-Reason $_) -eq 'denied') {
+            return @{ Node = $Node; Obstacle = 'no rights'; Failure = $_ }
+        }
+        return @{ Node = $Node; Obstacle = 'not running'; Failure = $_ }
+    }
+    $list = Get-ListedVms $Node $Version
+    if (-not $list['Vms']) {
+        return @{ Node = $Node; Obstacle = 'no rights'; Failure = $list['Failure'] }
+    }
+}
+
+# Returns the computer's name as Node if it was read that it has no cluster, perhaps with an Obstacle to reading its
+# Hyper-V. Otherwise it returns nothing. After a refused sign-in, only this computer is asked, which takes none.
+function Find-StandaloneHost {
+    param([string] $Name, [bool] $WasRefused)
+    $isHere = Test-ThisComputer $Name
+    if ($WasRefused -and -not $isHere) {
+        return
+    }
+    $address = $Name
+    if ($isHere) {
+        # Under its own short name, the Hyper-V module needs no WinRM.
+        $address = $env:COMPUTERNAME
+    }
+    $services = @{}
+    # Every Windows has the third one, so it shows that the list isn't withheld.
+    $filter = "Name='ClusSvc' OR Name='vmms' OR Name='LanmanWorkstation'"
+    foreach ($service in @(Get-WmiObject -Class Win32_Service -ComputerName $address -Filter $filter)) {
+        $services[[string] $service.Name] = $service
+    }
+    $clusterService = $services['ClusSvc']
+    $isNode = $clusterService -and ($clusterService.Started -or $clusterService.StartMode -ne 'Disabled')
+    if ($isNode -or $services.Count -eq 0) {
+        return
+    }
+    if (-not $services['vmms']) {
+        return @{ Node = $address; Obstacle = 'not installed' }
+    }
+    if (-not $services['vmms'].Started) {
+        return @{ Node = $address; Obstacle = 'not running' }
+    }
+    $system = Get-WmiObject -Class Win32_OperatingSystem -ComputerName $address
+    $node = Get-FirstOf @(@([string] $system.CSName, $address) | Where-Object { $_ })
+    if ($isHere) {
+        $node = $address
+    }
+    $Addresses['OfNode'][$node] = $address
+    $obstacle = Get-HyperVObstacle $node $system.Version
+    if ($null -ne $obstacle) {
+        return $obstacle
+    }
+    if ($clusterService) {
+        # The service of a node can be disabled by hand.
+        $list = Get-ListedVms $node $system.Version
+        if (-not $list.ContainsKey('Vms') -or @($list['Vms'] | Where-Object { $_.IsClustered -ne $false }).Count -gt 0) {
+            return
+        }
+    }
+    return @{ Node = $node; IsElsewhere = -not $isHere }
 }
 
 # ----- The hypervisor's counters --------------------------------------------------------------------------------------
@@ -1872,7 +1984,8 @@ function New-ShellOption {
 # Runs a script block on a node. The block can't use the functions and variables of this script.
 function Invoke-OnNode {
     param([string] $Node, [scriptblock] $Block, $Request)
-    if ($Node -eq $env:COMPUTERNAME) {
+    # A host in another domain can have this computer's name.
+    if ($Node -eq $env:COMPUTERNAME -and -not $Addresses['IsElsewhere']) {
         & $Block $Request
     }
     else {
@@ -2130,7 +2243,7 @@ function Get-ErrorEvents {
 # $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
 # Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have this function.
 function Get-IncidentEvents {
-    param([string] $After, [bool] $WithoutMessages)
+    param([string] $After, [bool] $WithoutMessages, [bool] $IsStandalone)
     $ErrorActionPreference = 'Stop'
     $prefix = 'Microsoft-Windows-'
     # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
@@ -2167,6 +2280,9 @@ function Get-IncidentEvents {
         @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
         @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = $ofManagement }
     )
+    if ($IsStandalone) {
+        $logs = @(foreach ($log in $logs) { if ($log.Name -notlike '*FailoverClustering*') { $log } })
+    }
     $batchSizes = 2000, 500, 500, 500, 500
     $mostExcludedIds = 12
     $longestMessage = 2000
@@ -2401,7 +2517,7 @@ function Get-NodeLogs {
         Errors = ${function:Get-ErrorEvents}
         Incidents = ${function:Get-IncidentEvents}
     }
-    $arguments = @{ Incidents = ' -WithoutMessages $' + $WithoutMessages }
+    $arguments = @{ Incidents = ' -WithoutMessages $' + $WithoutMessages + ' -IsStandalone $' + [bool] $Addresses['IsStandalone'] }
     $lines = foreach ($subject in $Subjects) {
         '$subject = "' + $subject + '"'
         'try { & {' + $readers[$subject] + '}' + $arguments[$subject] + ' | ForEach-Object { $_ + @{ Subject = $subject } } }'
@@ -3430,7 +3546,11 @@ function Get-LogTasks {
         }
         # Windows logs the other events from 2012 R2 on.
         if ($answers['Version'] -notmatch '^6\.[12]\.') {
-            $subjects += @('Migrations', 'Maintenance', 'Errors')
+            $subjects += 'Migrations'
+            if (-not $IsStandalone) {
+                $subjects += 'Maintenance'
+            }
+            $subjects += 'Errors'
             # While hvgui follows a cluster, its other script reads on in these logs.
             if (-not $InParts) {
                 $subjects += 'Incidents'
@@ -3702,6 +3822,9 @@ function New-Inventory {
     $inventory['version'] = $FormatVersion
     $inventory['collector'] = 'Collect-HvguiInventory.ps1 ' + $CollectorVersion + ', PowerShell ' + $PSVersionTable.PSVersion.ToString()
     $inventory['collected'] = $Began
+    if ($IsStandalone) {
+        $inventory['standalone'] = $true
+    }
     $inventory['problems'] = @()
     return $inventory
 }
@@ -3779,111 +3902,9 @@ function Write-OnlyVms {
     Write-Inventory $target $inventory $Problems @(@{ Vms = ConvertTo-JsonText $vmTables })
 }
 
-# ----- Main script ----------------------------------------------------------------------------------------------------
-
-# Cmdlets are named with their modules, because others, such as PowerCLI, have the same names. A session without the
-# modules may have functions in their place, such as the proxies of a remote session.
-$UsesSessionCommands = ${function:Get-Cluster} -and -not (Get-Command -Name FailoverClusters\Get-Cluster -ErrorAction SilentlyContinue)
-if ($UsesSessionCommands) {
-    foreach ($name in [regex]::Matches($MyInvocation.MyCommand.ScriptContents, '[\w-]+\\(\w+-\w+)')) {
-        if ($ExecutionContext.InvokeProvider.Item.Exists('Function:' + $name.Groups[1].Value)) {
-            Set-Alias -Name $name.Value -Value $name.Groups[1].Value
-        }
-    }
-}
-try {
-    if (-not $UsesSessionCommands) {
-        Import-Module FailoverClusters
-    }
-}
-catch {
-    Stop-Collecting 3 'The FailoverClusters module is missing. Run this on a node of the cluster, or install the module: Install-WindowsFeature RSAT-Clustering-PowerShell, or on a desktop the optional feature Rsat.FailoverCluster.Management.Tools.'
-}
-try {
-    if ($Cluster) {
-        $found = FailoverClusters\Get-Cluster -Name $Cluster
-    }
-    else {
-        $found = FailoverClusters\Get-Cluster
-    }
-}
-catch {
-    $named = 'The cluster ' + $Cluster
-    if (-not $Cluster) {
-        $named = 'The cluster of this computer'
-    }
-    $reported = ' Windows reported: {0} ({1})' -f ($_.Exception.Message -replace '\s+', ' '), $_.FullyQualifiedErrorId.Split(',')[0]
-    if ((Get-Reason $_) -eq 'denied') {
-        $remedy = 'Sign in with an account that is a local administrator of its nodes, or start PowerShell with runas /netonly. On a node, use "Run as administrator".'
-        Stop-Collecting 5 ($named + ' denied access. ' + $remedy + ' This is ' + (Get-Account) + '.' + $reported)
-    }
-    Stop-Collecting 4 ($named + ' was not found. Check the name, or specify one of its nodes. Allow RPC (TCP port 135 and the dynamic ports).' + $reported)
-}
-$clusterName = [string] $found.Name
-
-# The name that has just answered stays the address. The cluster's own may be offline, or unknown in this DNS domain.
-$clusterAddress = Get-FirstOf @(@($Cluster, $env:COMPUTERNAME, $clusterName) | Where-Object { $_ })
-$suffixes = @('')
-if ($found.Domain -and $Cluster.Contains('.')) {
-    $suffixes = @(('.' + $found.Domain), '')
-}
-elseif ($found.Domain) {
-    $suffixes = @('', ('.' + $found.Domain))
-}
-$Addresses = @{ Suffixes = $suffixes; OfNode = [hashtable]::Synchronized(@{}); Closed = [hashtable]::Synchronized(@{}) }
-# WinRM can't sign in at an IP address.
-$cimAddress = $clusterAddress
-if ($Cluster -match '^[\d.]+\z|:') {
-    $cimAddress = $clusterName + $suffixes[0]
-}
-
-if (-not $OutFile) {
-    $OutFile = $clusterName + '-inventory.json'
-}
-$target = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($OutFile)
-Assert-NewFile $target
-
-$HasWmi = $null -ne (Get-Command Get-WmiObject -ErrorAction SilentlyContinue)
-if ($OnlyVms -or $OnlyNode) {
-    if (-not $OnlyVms -or -not $OnlyNode) {
-        Stop-Collecting 1 'Specify both -OnlyNode and -OnlyVms, or neither.'
-    }
-    try {
-        Write-OnlyVms $OnlyNode $OnlyVms.Split(',')
-    }
-    catch {
-        Stop-Collecting 1 ('The VMs on {0} were not read: {1}' -f $OnlyNode, $_.Exception.Message)
-    }
-    exit 0
-}
-
-$nodes = Invoke-Question 'Get-ClusterNode' { FailoverClusters\Get-ClusterNode -Cluster $clusterAddress }
-$nodeTables = New-Object System.Collections.ArrayList
-$nodeTasks = New-Object System.Collections.ArrayList
-foreach ($node in $nodes) {
-    [void] $nodeTables.Add((Get-Fields $node @('Name', 'Id', 'State', 'StatusInformation', 'DrainStatus', 'NodeWeight', 'DynamicWeight', 'FaultDomain', 'Manufacturer', 'Model')))
-    # An isolated node has lost the others, and its VMs run on.
-    if ([string] $node.State -eq 'Down' -and [string] $node.StatusInformation -notmatch 'Isolated|Quarantined') {
-        Add-Problem $node.Name 'The node is down. Its hardware and VMs were not collected.'
-    }
-    else {
-        [void] $nodeTasks.Add((New-Task $node.Name 'Get-NodeAnswers' @([bool] $WithoutNotes)))
-    }
-}
-Write-Host ('Collecting the inventory of {0}: {1} nodes' -f $clusterName, $nodeTasks.Count)
-
-if (-not $HasWmi) {
-    Add-Problem 'WMI' 'This PowerShell has no WMI, so the hardware and operating system of the nodes were not collected.' 'Run the collector in Windows PowerShell (powershell.exe).'
-}
-
-$Running = New-Object System.Collections.ArrayList
-$OwnSession = Test-OwnSession
-try {
-    # The nodes work on their answers while the cluster is asked.
-    Start-Tasks $nodeTasks
-
-    $inventory = New-Inventory
-    $inventory['utcOffsetMinutes'] = [int] [datetimeoffset]::Now.Offset.TotalMinutes
+# What the cluster itself tells. $ClusterDisks gets what is needed to ask its nodes about its disks.
+function Add-ClusterSections {
+    param($inventory, $found, $nodes, $ClusterDisks)
     $clusterProperties = @('Name', 'Id', 'Domain', 'ClusterFunctionalLevel', 'S2DEnabled', 'DynamicQuorum',
         'WitnessDynamicWeight', 'SameSubnetDelay', 'SameSubnetThreshold', 'CrossSubnetDelay', 'CrossSubnetThreshold',
         'CrossSiteDelay', 'CrossSiteThreshold', 'RouteHistoryLength', 'ResiliencyLevel', 'ResiliencyDefaultPeriod',
@@ -3901,7 +3922,6 @@ try {
             $inventory['cluster'][$setting.Name] = [string] $setting.Value
         }
     }
-    $inventory['nodes'] = $nodeTables.ToArray()
 
     $quorum = Get-FirstOf (Invoke-Question 'Get-ClusterQuorum' { FailoverClusters\Get-ClusterQuorum -Cluster $clusterAddress })
     $inventory['quorum'] = New-Table
@@ -3993,12 +4013,220 @@ try {
         }
     }
     Add-Roles $inventory $roleTasks
+    $ClusterDisks['Resources'] = $diskResources
+    $ClusterDisks['Witness'] = $witness
+    $ClusterDisks['SharedNames'] = $sharedNames
+}
+
+# ----- A host without a cluster ---------------------------------------------------------------------------------------
+
+function Get-WindowsWords {
+    param($Failure)
+    if ($Failure -is [System.Management.Automation.ErrorRecord]) {
+        ' Windows reported: {0} ({1})' -f ($Failure.Exception.Message -replace '\s+', ' '), $Failure.FullyQualifiedErrorId.Split(',')[0]
+    }
+    elseif ($null -ne $Failure) {
+        ' ' + $Failure.Message
+    }
+}
+
+# Exits with the cause and the remedy of an obstacle that Find-StandaloneHost has named.
+function Stop-AtObstacle {
+    param([string] $Obstacle, [string] $Node, $Failure)
+    $reported = Get-WindowsWords $Failure
+    switch ($Obstacle) {
+        'not installed' {
+            Stop-Collecting 8 ('Hyper-V is not installed on ' + $Node + '. Turn it on, or specify another computer with -Cluster.')
+        }
+        'no rights' {
+            $remedy = 'Add the account to the group Hyper-V Administrators there and sign in again, or use "Run as administrator".'
+            Stop-Collecting 9 ((Get-Account) + ' has no rights to Hyper-V on ' + $Node + '. ' + $remedy + $reported)
+        }
+        'not running' {
+            Stop-Collecting 1 ('Hyper-V does not answer on ' + $Node + '. Start the service Hyper-V Virtual Machine Management.' + $reported)
+        }
+    }
+}
+
+# No role tells of a host's VMs, so without their list it would look empty.
+function Assert-VmsRead {
+    param([string] $Node, $Answered)
+    $problem = Get-FirstOf @($Problems | Where-Object { $_['where'] -eq ($Node + ': node') })
+    if ($Answered.Count -gt 0) {
+        $problem = $Answered[0]['VmProblem']
+    }
+    if ($null -eq $problem) {
+        return
+    }
+    if ($problem['cause'] -eq 'denied') {
+        Stop-AtObstacle 'no rights' $Node $null
+    }
+    Stop-Collecting 1 ('The VMs of {0} were not read. Windows reported: {1}' -f $Node, ($problem['message'] -replace '\s+', ' '))
+}
+
+# ----- Main script ----------------------------------------------------------------------------------------------------
+
+# Cmdlets are named with their modules, because others, such as PowerCLI, have the same names. A session without the
+# modules may have functions in their place, such as the proxies of a remote session.
+$UsesSessionCommands = ${function:Get-Cluster} -and -not (Get-Command -Name FailoverClusters\Get-Cluster -ErrorAction SilentlyContinue)
+if ($UsesSessionCommands) {
+    foreach ($name in [regex]::Matches($MyInvocation.MyCommand.ScriptContents, '[\w-]+\\(\w+-\w+)')) {
+        if ($ExecutionContext.InvokeProvider.Item.Exists('Function:' + $name.Groups[1].Value)) {
+            Set-Alias -Name $name.Value -Value $name.Groups[1].Value
+        }
+    }
+}
+$HasWmi = $null -ne (Get-Command Get-WmiObject -ErrorAction SilentlyContinue)
+$Addresses = @{ Suffixes = @(''); OfNode = [hashtable]::Synchronized(@{}); Closed = [hashtable]::Synchronized(@{}) }
+$found = $null
+$hasTools = $false
+$whyNotFound = $null
+try {
+    if (-not $UsesSessionCommands) {
+        Import-Module FailoverClusters
+    }
+    $hasTools = $true
+    if ($Cluster) {
+        $found = FailoverClusters\Get-Cluster -Name $Cluster
+    }
+    else {
+        $found = FailoverClusters\Get-Cluster
+    }
+}
+catch {
+    if ($hasTools) {
+        $whyNotFound = $_
+    }
+}
+
+$hostName = $null
+if ($null -eq $found -and $HasWmi) {
+    $Running = New-Object System.Collections.ArrayList
+    $OwnSession = Test-OwnSession
+    $search = New-Task $Cluster 'Find-StandaloneHost' @((Get-Reason $whyNotFound) -eq 'denied')
+    Wait-Tasks @($search) $NodeMinutes
+    $result = Get-FirstOf $search['Results'].ToArray()
+    if ($null -ne $result) {
+        Stop-AtObstacle $result['Obstacle'] $result['Node'] $result['Failure']
+        $hostName = $result['Node']
+        $Addresses['IsElsewhere'] = $result['IsElsewhere']
+    }
+    elseif ($null -eq $whyNotFound -or (Get-Reason $search['Failure']) -eq 'denied') {
+        $whyNotFound = $search['Failure']
+    }
+}
+$IsStandalone = [bool] $hostName
+$Addresses['IsStandalone'] = $IsStandalone
+
+if ($null -eq $found -and -not $IsStandalone) {
+    if (-not $hasTools -and $null -eq $whyNotFound) {
+        Stop-Collecting 3 'The FailoverClusters module is missing. Run this on a node of the cluster, or install the module: Install-WindowsFeature RSAT-Clustering-PowerShell, or on a desktop the optional feature Rsat.FailoverCluster.Management.Tools.'
+    }
+    $named = 'The cluster ' + $Cluster
+    if (-not $Cluster) {
+        $named = 'The cluster of this computer'
+    }
+    $reported = Get-WindowsWords $whyNotFound
+    if ((Get-Reason $whyNotFound) -eq 'denied') {
+        $remedy = 'Sign in with an account that is a local administrator of its nodes, or start PowerShell with runas /netonly. On a node, use "Run as administrator". A host without a cluster can be read on that host by the group Hyper-V Administrators.'
+        Stop-Collecting 5 ($named + ' denied access. ' + $remedy + ' This is ' + (Get-Account) + '.' + $reported)
+    }
+    Stop-Collecting 4 ($named + ' was not found. Check the name, or specify one of its nodes. Allow RPC (TCP port 135 and the dynamic ports).' + $reported)
+}
+$clusterName = [string] $found.Name
+if ($IsStandalone) {
+    $clusterName = $hostName
+}
+
+# The name that has just answered stays the address. The cluster's own may be offline, or unknown in this DNS domain.
+$clusterAddress = Get-FirstOf @(@($Cluster, $env:COMPUTERNAME, $clusterName) | Where-Object { $_ })
+$suffixes = @('')
+if ($found.Domain -and $Cluster.Contains('.')) {
+    $suffixes = @(('.' + $found.Domain), '')
+}
+elseif ($found.Domain) {
+    $suffixes = @('', ('.' + $found.Domain))
+}
+$Addresses['Suffixes'] = $suffixes
+# WinRM can't sign in at an IP address.
+$cimAddress = $clusterAddress
+if ($Cluster -match '^[\d.]+\z|:') {
+    $cimAddress = $clusterName + $suffixes[0]
+}
+
+if (-not $OutFile) {
+    $OutFile = $clusterName + '-inventory.json'
+}
+$target = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($OutFile)
+Assert-NewFile $target
+
+if ($OnlyVms -or $OnlyNode) {
+    if (-not $OnlyVms -or -not $OnlyNode) {
+        Stop-Collecting 1 'Specify both -OnlyNode and -OnlyVms, or neither.'
+    }
+    try {
+        Write-OnlyVms $OnlyNode $OnlyVms.Split(',')
+    }
+    catch {
+        Stop-Collecting 1 ('The VMs on {0} were not read: {1}' -f $OnlyNode, $_.Exception.Message)
+    }
+    exit 0
+}
+
+if ($IsStandalone) {
+    $nodes = @(New-Object PSObject -Property @{ Name = $hostName; State = 'Up' })
+}
+else {
+    $nodes = Invoke-Question 'Get-ClusterNode' { FailoverClusters\Get-ClusterNode -Cluster $clusterAddress }
+}
+$nodeTables = New-Object System.Collections.ArrayList
+$nodeTasks = New-Object System.Collections.ArrayList
+foreach ($node in $nodes) {
+    [void] $nodeTables.Add((Get-Fields $node @('Name', 'Id', 'State', 'StatusInformation', 'DrainStatus', 'NodeWeight', 'DynamicWeight', 'FaultDomain', 'Manufacturer', 'Model')))
+    # An isolated node has lost the others, and its VMs run on.
+    if ([string] $node.State -eq 'Down' -and [string] $node.StatusInformation -notmatch 'Isolated|Quarantined') {
+        Add-Problem $node.Name 'The node is down. Its hardware and VMs were not collected.'
+    }
+    else {
+        [void] $nodeTasks.Add((New-Task $node.Name 'Get-NodeAnswers' @([bool] $WithoutNotes)))
+    }
+}
+$extent = '{0} nodes' -f $nodeTasks.Count
+if ($IsStandalone) {
+    $extent = 'a host without a cluster'
+}
+Write-Host ('Collecting the inventory of {0}: {1}' -f $clusterName, $extent)
+
+if (-not $HasWmi) {
+    Add-Problem 'WMI' 'This PowerShell has no WMI, so the hardware and operating system of the nodes were not collected.' 'Run the collector in Windows PowerShell (powershell.exe).'
+}
+
+$Running = New-Object System.Collections.ArrayList
+$OwnSession = Test-OwnSession
+try {
+    # The nodes work on their answers while the cluster is asked.
+    Start-Tasks $nodeTasks
+
+    $inventory = New-Inventory
+    $inventory['utcOffsetMinutes'] = [int] [datetimeoffset]::Now.Offset.TotalMinutes
+    $inventory['nodes'] = $nodeTables.ToArray()
+    $clusterDisks = @{}
+    if (-not $IsStandalone) {
+        Add-ClusterSections $inventory $found $nodes $clusterDisks
+    }
     Write-Part 'cluster' $inventory $Problems @()
 
     $answered = @(Wait-Answers $nodeTasks)
-    # Their owners are asked about these disks, so this waits until it's known which nodes are silent.
-    $inventory['disks'] = Invoke-Question 'cluster disks' { Get-DiskTables $diskResources $witness $sharedNames }
-    Add-FileSystemTypes $inventory['sharedVolumes'] $answered
+    if ($IsStandalone) {
+        Assert-VmsRead $hostName $answered
+    }
+    else {
+        # Their owners are asked about these disks, so this waits until it's known which nodes are silent.
+        $inventory['disks'] = Invoke-Question 'cluster disks' {
+            Get-DiskTables $clusterDisks['Resources'] $clusterDisks['Witness'] $clusterDisks['SharedNames']
+        }
+        Add-FileSystemTypes $inventory['sharedVolumes'] $answered
+    }
     $inventory['shares'] = Invoke-Question 'file shares' { Get-ShareTables $answered }
     # This computer may be in another time zone than the nodes.
     $withTime = Get-FirstOf @($answered | Where-Object { $_.ContainsKey('UtcOffsetMinutes') })

@@ -184,7 +184,7 @@ $Answerer = {
     # $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
     # Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have this function.
     function Get-IncidentEvents {
-        param([string] $After, [bool] $WithoutMessages)
+        param([string] $After, [bool] $WithoutMessages, [bool] $IsStandalone)
         $ErrorActionPreference = 'Stop'
         $prefix = 'Microsoft-Windows-'
         # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
@@ -221,6 +221,9 @@ $Answerer = {
             @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
             @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = $ofManagement }
         )
+        if ($IsStandalone) {
+            $logs = @(foreach ($log in $logs) { if ($log.Name -notlike '*FailoverClustering*') { $log } })
+        }
         $batchSizes = 2000, 500, 500, 500, 500
         $mostExcludedIds = 12
         $longestMessage = 2000

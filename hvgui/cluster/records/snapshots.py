@@ -78,6 +78,8 @@ class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """When it was taken on the real cluster, in ISO 8601. Empty: it was taken in the lab, or the date isn't known."""
     purpose: CheckpointPurpose | None = None
     """None: it was taken in the lab, or its type wasn't read."""
+    is_automatic: bool = False
+    """Whether a real Hyper-V took it when the VM started, and removes it at the next shutdown."""
 
     @property
     def state_of(self) -> TakenOf:

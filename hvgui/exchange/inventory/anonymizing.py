@@ -724,7 +724,7 @@ _TECHNICAL = word_set(
     softantiaffinity lockedfrommoving filesystemtype primaryoperationalstatus
     assignabledevices gpupartitions partitioncount guestisdomaincontroller replicationmode iscoregroup
     replicationstate replicationhealth lastreplicationtime replicationfrequencysec lastsuccessfulbackuptime
-    snapshottype hiddenlinks unlistedfiles ispresent notafter timecreated lastread islastknown
+    snapshottype isautomaticcheckpoint hiddenlinks unlistedfiles ispresent notafter timecreated lastread islastknown
     count compatibilityformigrationenabled compatibilityformigrationmode controllertype
     controllernumber controllerlocation disknumber
     supportpersistentreservations vhdformat vhdtype filesize enabled islegacy connected ticks totalseconds

@@ -54,6 +54,13 @@ class ReadingObstacle(enum.Enum):
     NO_TOOLS = enum.auto()
     DENIED = enum.auto()
     NOT_FOUND = enum.auto()
+    NO_HYPER_V = enum.auto()
+    NO_HYPER_V_RIGHTS = enum.auto()
+
+    @property
+    def is_refusal(self) -> bool:
+        """Return whether the account was refused, so that nothing may try again unasked."""
+        return self in (ReadingObstacle.DENIED, ReadingObstacle.NO_HYPER_V_RIGHTS)
 
 
 class ScriptError(InventoryError):
@@ -72,7 +79,10 @@ class _ObstacleInfo(NamedTuple):
     exit_code: int
     """The collector's exit code for it, or 0 if it has none."""
     error_ids: str
-    """A pattern for PowerShell's output without its spaces, because PowerShell wraps its lines anywhere."""
+    """A pattern for PowerShell's output without its spaces, because PowerShell wraps its lines anywhere.
+
+    Empty: only the exit code tells it.
+    """
     cause: str
     remedy: str
 
@@ -106,15 +116,31 @@ _OBSTACLES = (
         5,
         r"ClusterAccessDenied|PermissionDenied|0x80070005|0x8007052E",
         "Can't read {cluster} because access was denied.",
-        CURES[AccessBarrier.DENIED],
+        f"{CURES[AccessBarrier.DENIED]} For a host without a cluster, you can also run hvgui on that host as a member "
+        "of Hyper-V Administrators.",
     ),
     _ObstacleInfo(
         ReadingObstacle.NOT_FOUND,
         4,
         r"ClusterRpcConnection|0x800706BA",
-        "Can't read {cluster} because no cluster with that name is responding.",
+        "Can't read {cluster} because no cluster or host with that name is responding.",
         "Check the name, or enter the name of one of its nodes. Allow RPC through the firewall: TCP port 135 and the "
         "dynamic ports.",
+    ),
+    _ObstacleInfo(
+        ReadingObstacle.NO_HYPER_V,
+        8,
+        "",
+        "Can't read {cluster} because Hyper-V isn't installed there.",
+        "Turn on the Windows feature or server role Hyper-V, or enter the name of another host or of a cluster.",
+    ),
+    _ObstacleInfo(
+        ReadingObstacle.NO_HYPER_V_RIGHTS,
+        9,
+        "",
+        "Can't read {cluster} because your account has no rights to Hyper-V there.",
+        "Add it to the group Hyper-V Administrators on that computer and sign in again, or start hvgui with Run as "
+        "administrator.",
     ),
 )
 
@@ -195,7 +221,7 @@ def collector_command_line(cluster: str, options: CollectorOptions = USUAL_OPTIO
 
 
 def collect(cluster: str, path: Path, told: OnCollectorStep, options: CollectorOptions = USUAL_OPTIONS) -> None:
-    """Collect the inventory of a cluster into a new file. `cluster` is its name or that of one of its nodes.
+    """Collect the inventory of a cluster into a new file. `cluster` is its name, a node's, or a host's.
 
     Raises InventoryError with a one-sentence message on failure. No file is left then, or if `told` raises.
     """
@@ -337,7 +363,7 @@ def console_text(data: bytes) -> str:
 def obstacle_error(cluster: str, obstacle: ReadingObstacle, windows_words: str = "") -> ScriptError:
     """Return the error for an obstacle that a running PowerShell has met."""
     cause, remedy = cause_and_remedy(cluster, obstacle)
-    account = account_sentence() if obstacle is ReadingObstacle.DENIED else ""
+    account = account_sentence() if obstacle.is_refusal else ""
     return ScriptError(" ".join(filter(None, (cause, account, remedy))), obstacle, windows_words)
 
 
@@ -351,7 +377,8 @@ def script_error(cluster: str, code: int, output: str, unexplained: str) -> Scri
     """Return why a script has ended, from its exit code and output. `unexplained` ends the message if neither tells."""
     squeezed = re.sub(r"\s+", "", output)
     by_code = (reason.obstacle for reason in _OBSTACLES if reason.exit_code and reason.exit_code == code)
-    by_signs = (reason.obstacle for reason in _OBSTACLES if re.search(reason.error_ids, squeezed, re.IGNORECASE))
+    with_signs = (reason for reason in _OBSTACLES if reason.error_ids)
+    by_signs = (reason.obstacle for reason in with_signs if re.search(reason.error_ids, squeezed, re.IGNORECASE))
     obstacle = next(by_code, None) or next(by_signs, None)
     if obstacle is not None:
         return obstacle_error(cluster, obstacle, " ".join(_WINDOWS_WORDS.findall(output)))

@@ -524,6 +524,7 @@ def _checkpoints(vm: VirtualMachine) -> dict[str, Value]:
             "State": _VM_STATES[VmState.SAVED if checkpoint.memory_bytes else VmState.OFF],
             "ProcessorCount": checkpoint.vcpus,
             **({} if checkpoint.purpose is None else {"SnapshotType": checkpoint.purpose.value}),
+            **({"IsAutomaticCheckpoint": True} if checkpoint.is_automatic else {}),
             "HardDrives": [_drive(disk) for disk in checkpoint.disks],
         }
         for checkpoint in shown(vm.snapshots)

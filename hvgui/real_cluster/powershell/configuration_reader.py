@@ -11,7 +11,7 @@ from typing import NamedTuple
 import msgspec
 import numpy as np
 
-from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, PartKind, ReadingObstacle, ScriptError
+from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, PartKind, ScriptError
 from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.merging.entries import JsonObject, entries_in, node_key, vm_key
@@ -186,7 +186,7 @@ class ConfigurationReader:
         if options.only_vms:
             _log.info("a full reading takes the place of that of single VMs: %s", error)
             self.vm_plan.end(options.only_node, ())
-            if isinstance(error, ScriptError) and error.obstacle is ReadingObstacle.DENIED:
+            if isinstance(error, ScriptError) and error.obstacle is not None and error.obstacle.is_refusal:
                 self._source.on_error(error)
             return
         self.full_plan.end(self._source.clock(), has_succeeded=False)

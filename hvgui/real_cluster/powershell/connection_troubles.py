@@ -22,6 +22,8 @@ _KINDS = {
     ReadingObstacle.NO_TOOLS: TroubleKind.NO_TOOLS,
     ReadingObstacle.DENIED: TroubleKind.DENIED,
     ReadingObstacle.NOT_FOUND: TroubleKind.NOT_FOUND,
+    ReadingObstacle.NO_HYPER_V: TroubleKind.NO_TOOLS,
+    ReadingObstacle.NO_HYPER_V_RIGHTS: TroubleKind.DENIED,
 }
 _CONNECTING = {
     FailureCause.DENIED: (TroubleKind.DENIED, "access was denied"),

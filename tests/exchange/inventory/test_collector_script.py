@@ -41,10 +41,10 @@ OTHERS = {
     "Get-ChildItem": "Path LiteralPath",
     "Get-WinEvent": "ListLog LogName FilterXml FilterXPath MaxEvents Oldest",
     "Get-Module": "ListAvailable Name",
-    "Get-WmiObject": "List Class Namespace ComputerName",
+    "Get-WmiObject": "List Class Namespace ComputerName Filter",
     "Import-Module": "Name RequiredVersion",
     "Invoke-Command": "ComputerName SessionOption ScriptBlock ArgumentList",
-    "New-Object": "TypeName ArgumentList ComObject",
+    "New-Object": "TypeName ArgumentList ComObject Property",
     "Sort-Object": "Property Unique",
 }
 """The built-in cmdlets that the collector uses in addition to those in generated scripts."""
@@ -112,6 +112,7 @@ def test_collector_writes_the_format_that_the_import_reads() -> None:
     expected = "format version collector collected problems cluster nodes quorum groups resources sharedVolumes disks"
     assert sections == {
         *expected.split(),
+        "standalone",
         "shares",
         "networks",
         "networkInterfaces",

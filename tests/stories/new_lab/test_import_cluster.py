@@ -60,7 +60,7 @@ def test_cluster_is_read_again_and_lab_notes_are_kept(
 
     # No response: an error message is shown, and the dialog stays open.
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: "no cluster with that name is responding" in shown_text(page))
+    qtbot.waitUntil(lambda: "no cluster or host with that name is responding" in shown_text(page))
 
     # One node has responded. After Cancel, nothing is written.
     set_script("echo '  NODE1 (1 of 2): 3 VMs'", "sleep 60")

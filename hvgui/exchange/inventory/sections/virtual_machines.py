@@ -775,6 +775,7 @@ def _checkpoint(
         taken_of=TakenOf.SAVED if has_memory else TakenOf.OFF,
         created=created.isoformat() if created else "",
         purpose=entry.one_of(CHECKPOINT_PURPOSES, "SnapshotType"),
+        is_automatic=bool(entry.flag("IsAutomaticCheckpoint")),
     )
 
 

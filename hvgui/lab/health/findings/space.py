@@ -330,7 +330,11 @@ def _is_recovery_point(vm: VirtualMachine, checkpoint: Snapshot) -> bool:
 def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldCheckpoints | None:
     """Return the checkpoints of a VM that are old, or large if their age is unknown. None: it has none."""
     checkpoints = [checkpoint for checkpoint in shown(vm.snapshots) if not _is_recovery_point(vm, checkpoint)]
-    ages = {checkpoint.id: _age_days(evidence, checkpoint) for checkpoint in checkpoints}
+    # An automatic checkpoint is as old as the VM's last start, and goes at its next shutdown. Only its size counts.
+    ages = {
+        checkpoint.id: None if checkpoint.is_automatic else _age_days(evidence, checkpoint)
+        for checkpoint in checkpoints
+    }
     sizes = {number: grown_bytes(vm.snapshots, number, vm.current_snapshot, vm.disks) for number in ages}
 
     def is_old(checkpoint: Snapshot) -> bool:
