@@ -125,7 +125,6 @@ def san_speed(san: SanId, context: CommandContext, *, begins_with_copy: bool = F
 
     about = tr("An export, an import or a storage migration on this storage, while no other one ran.")
     rows: list[QWidget] = [Explanation(tr("An earlier copy"), role="section"), size, took, Explanation(about)]
-    rows.append(transcripts)
     if not record.is_pool:
         system_rows = [Explanation(tr("The storage system"), role="section"), odx, rate, iops]
         rows = [*rows, *system_rows] if begins_with_copy else [rate, iops, odx, *rows]
@@ -144,7 +143,7 @@ def san_speed(san: SanId, context: CommandContext, *, begins_with_copy: bool = F
             speeds.append(form_bar(timed_title(context.cluster, timed), speed, format_rate(speed), is_chosen=True))
         return speeds
 
-    return _narrowing_form(context, page, requests, bars_beside(page, tr("Speeds"), bars))
+    return _narrowing_form(context, page, requests, bars_beside(page, tr("Speeds"), bars, transcripts))
 
 
 def _narrowing_form(context: CommandContext, page: FormPage, requests: Requests, picture: QWidget) -> RequestForm:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 
 import msgspec
 import numpy as np
@@ -42,6 +42,7 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
+from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots
 
 
 class DiskMetric(msgspec.Struct, frozen=True):
@@ -436,7 +437,8 @@ class _Trial:
         migrations = tuple(task for task in recording.tasks if task.kind.is_migration)
         time_range = None
         if duration_seconds is not None and all(task.state is TaskState.SUCCEEDED for task in tasks):
-            time_range = time_range_of(self._fork.cluster, tasks or self._failbacks(migrations), duration_seconds)
+            timed = (*(tasks or self._failbacks(migrations)), *self._merges())
+            time_range = time_range_of(self._fork.cluster, timed, duration_seconds)
         return Preview(
             self.asked_ns,
             (),
@@ -466,6 +468,15 @@ class _Trial:
             harm = self._relief.added_to(harm, is_late)
         own_tasks = (task for task in self._recording.tasks if task.id in self._begun)
         return msgspec.structs.replace(harm, fails=any(task.state is TaskState.FAILED for task in own_tasks))
+
+    def _merges(self) -> Iterator[Task]:
+        """Deleting a checkpoint is an operation, which waits for merges that no request has begun."""
+        vms = {
+            request.vm for request in self._question.requests if isinstance(request, DeleteSnapshot | MergeSnapshots)
+        }
+        for task in self._recording.tasks:
+            if task.kind is TaskKind.MERGE and task.vm in vms and task.id not in self._begun:
+                yield task
 
     def _failbacks(self, migrations: tuple[Task, ...]) -> tuple[Task, ...]:
         resumed = {request.node for request in self._question.requests if isinstance(request, ResumeNode)}

@@ -13,6 +13,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
+from hvgui.cluster.values.units import format_bytes
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -24,6 +25,7 @@ from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import AcceptRisk, accept, reopen
+from hvgui.requests.vms.merging import max_merge_bytes
 from imperfect_inventories import write_readings
 
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
@@ -101,6 +103,15 @@ def test_fix_is_tried_on_a_copy_with_figures_before_and_after() -> None:
     assert try_fix(world, iso).after.text.startswith("If HV04 fails, APP07 restarts on ")
     carry_out(world, iso.fix.requests)
     assert "already empty" in try_fix(world, iso).refused
+
+
+@pytest.mark.thorough
+def test_old_checkpoint_gives_the_upper_limit_that_requests_warn_of() -> None:
+    cluster = new_world(_record("november")).cluster
+    vm = next(vm for vm in cluster.vms.values() if vm.name == "FILE01")
+    max_bytes = max_merge_bytes(cluster, vm, [checkpoint.id for checkpoint in vm.snapshots]).total()
+    details = _found(_november(), "old-checkpoint:file01").details
+    assert f"or up to {format_bytes(max_bytes)} if no new data replaces old data." in " ".join(details)
 
 
 @pytest.mark.quick_cases("small-business")

@@ -15,6 +15,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QPushButton
 
 from fonts import fixed_font
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
@@ -429,6 +430,20 @@ def test_confirmation_warns_when_it_is_unknown_whether_a_node_can_fail_afterward
     confirmation = admin.confirmation()
     assert confirmation.proposal.afterward.rating is Rating.UNKNOWN
     assert confirmation.afterward.line.rating is confirmation.answer.brief.rating is Rating.WARNING
+
+
+@pytest.mark.thorough
+def test_confirmation_of_a_first_fixed_disk_leads_with_no_wide_range(qtbot, follow, record):
+    admin = Administrator(qtbot, follow, record, None)
+    admin.allow()
+    dialog = admin.open_dialog(vm_ref(admin.followed.vm("WEB03")), "vm.add-disk")
+    dialog.page["disk kind"].value = DiskKind.FIXED
+    qtbot.waitUntil(lambda: dialog.job.time_range is not None)
+    admin.press_real(dialog)
+    confirmation = admin.confirmation()
+    time_range = confirmation.proposal.forecast.time_range
+    assert time_range.text not in confirmation.answer.brief.sentence
+    assert time_range.explanation in confirmation.answer.text
 
 
 @pytest.mark.thorough

@@ -12,6 +12,7 @@ from hvgui.cluster.records.storage import DiskKind, FileSystem
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import SanId
+from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.transcript_choice import TranscriptChoice
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -20,9 +21,11 @@ from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.waiting import slowed_text
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
 from hvgui.gui.widgets.guess_line import GuessLine
+from hvgui.requests.vms.snapshots import TakeSnapshot
 from live_dialogs import assert_in_view, chart_of, right_click
 from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
 
@@ -93,7 +96,11 @@ def test_fixed_disk_shows_its_band_first(qtbot, real):
 
 @pytest.fixture
 def on_ntfs(furnished, tmp_path):
-    record = Grove(tmp_path).cluster.record()
+    grove = Grove(tmp_path)
+    grove.carry_out(TakeSnapshot(grove.vm("ERP").id, "before"))
+    vm = grove.vm("ERP")
+    grove.cluster.put(replace(vm, disks=tuple(replace(disk, file_bytes=10 * GIB) for disk in vm.disks)))
+    record = grove.cluster.record()
     volumes = tuple(replace(volume, file_system=FileSystem.NTFS) for volume in record.volumes)
     return furnished(replace(record, volumes=volumes))
 
@@ -123,7 +130,7 @@ def test_fixed_disk_gets_its_time_from_both_answers_and_clears_no_other_vm(qtbot
     qtbot.waitUntil(lambda: has_time_in_headline(dialog))
     assert cluster_of(on_ntfs).sans[0].odx is False
     assert not dialog.guess.odx_question.isVisible()
-    assert dialog.answer.brief.outcome == "It may slow down other VMs."
+    assert slowed_text(dialog.job, dialog.job.place) == "It may slow down other VMs."
 
 
 @pytest.mark.thorough
@@ -140,7 +147,7 @@ def test_fixed_disk_gets_its_time_from_a_transcript(qtbot, on_ntfs, tmp_path):
     path.write_text("".join(f"2026-12-24T22:00:00  {entry}\n" for entry in entries), encoding="utf-8")
     press(qtbot, dialog, "narrow range")
     page = visible_page(on_ntfs, "san speed")
-    choice = page.findChild(TranscriptChoice)
+    choice = page.window().findChild(TranscriptChoice)
     choice.read([str(tmp_path / "missing.txt")])
     qtbot.waitUntil(lambda: "missing.txt" in choice.found.text())
     choice.read([str(path)])
@@ -151,7 +158,7 @@ def test_fixed_disk_gets_its_time_from_a_transcript(qtbot, on_ntfs, tmp_path):
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("command", ["vm.export", "vm.move-storage"])
+@pytest.mark.parametrize("command", ["vm.export", "vm.move-storage", "vm.merge-snapshots"])
 def test_other_jobs_ask_the_same_and_lead_with_no_wide_range(qtbot, on_ntfs, command):
     select_object(on_ntfs, erp(on_ntfs))
     run_command(on_ntfs, command)

@@ -236,7 +236,9 @@ class FindingDetails(QWidget):
         more = [*finding.details, finding.bearing]
         warnings = []
         if trial is not None:
-            if trial.seconds >= 1:
+            if trial.time_range is not None and trial.time_range.is_too_wide:
+                notes.append(trial.time_range.explanation)
+            elif trial.seconds >= 1:
                 duration = about(trial.seconds) if trial.time_range is None else trial.time_range.text
                 notes.append(tr("It takes {time}.", time=duration))
             more += [tr("It also fixes: {title}.", title=title) for title in trial.also_fixed]

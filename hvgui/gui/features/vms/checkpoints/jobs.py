@@ -487,7 +487,7 @@ class DeleteCheckpointJob(CheckpointJob):
             yield scarce_space
         if self._checkpoint_name:
             yield self._what_is_lost()
-        if writes_anything(self):
+        if writes_anything(self) or self.time_range is not None:
             yield slowed_text(self, self._place)
         if self._is_chain_unknown:
             return
