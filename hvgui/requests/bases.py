@@ -11,7 +11,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, configuring
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.core.powershell import on_node
-from hvgui.requests.core.problems import Problem, busy_problem, held_by
+from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
 from hvgui.requests.core.request import Request, node_name, vm_name
 from hvgui.requests.findings.join import with_findings
 
@@ -22,6 +22,11 @@ class JoinedRequest(Request, frozen=True):
     @final
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return with_findings(self, cluster, self.own_problems(cluster))
+
+    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        # Findings only warn, and one can take a look at all VMs of a volume.
+        problems = self.own_problems(cluster)
+        return blockers(with_findings(self, cluster, problems)) if blockers(problems) else ()
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         """Return the blockers and warnings that follow from the lab's values, whether or not those were read."""

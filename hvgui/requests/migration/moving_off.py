@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable
+from itertools import chain
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
@@ -92,56 +94,56 @@ def why_files_stay(cluster: Cluster, vm: VirtualMachine) -> str:
     return ""
 
 
-def propose_moves(
-    cluster: Cluster, volume: VolumeId, lacking_bytes: int, max_moves: int, staying: Collection[VmId] = ()
-) -> MoveProposal:
-    """Return few and small moves that free `lacking_bytes` on a volume, as far as the others have space to spare."""
-    spare = spare_bytes_by_volume(cluster, besides=volume)
-    return _moves_within(cluster, volume, lacking_bytes, max_moves, staying, spare)
+class MovableVms:
+    """The VMs whose files can leave a volume. Health asks for a proposal for each VM there, so they're found once."""
+
+    def __init__(self, cluster: Cluster, volume: VolumeId, max_share: float = ROOMY) -> None:
+        self._cluster = cluster
+        self._spare = spare_bytes_by_volume(cluster, volume, max_share)
+        self._sizes = sizes_on(cluster, volume)
+        with_files = (vm for vm in reversed(self._sizes) if self._sizes[vm])
+        self._smallest_first = [vm for vm in with_files if not why_files_stay(cluster, cluster.vms[vm])]
+
+    def propose(self, lacking_bytes: int, max_moves: int, staying: Collection[VmId] = ()) -> MoveProposal:
+        """Return few and small moves that free `lacking_bytes`, as far as the other volumes have space to spare."""
+        cluster = self._cluster
+        spare = self._spare.copy()
+        excluded = set(staying)
+        moves: list[MoveStorage] = []
+        while lacking_bytes > 0 and len(moves) < max_moves:
+            row = self._best_row(lacking_bytes, max(spare.values(), default=0), excluded)
+            if row is None:
+                break
+            vm = cluster.vms[self._smallest_first[row]]
+            target = _emptiest_volume(cluster, vm, spare)
+            whole_bytes = stored_bytes(cluster, vm)
+            if target is None or whole_bytes > spare[target] or MoveStorage(vm.id, target).refusals(cluster):
+                del self._smallest_first[row]  # No further proposal tries it again.
+                continue
+            moves.append(MoveStorage(vm.id, target))
+            excluded.add(vm.id)
+            spare[target] -= whole_bytes
+            lacking_bytes -= self._sizes[vm.id]
+        return MoveProposal(moves, max(0, lacking_bytes))
+
+    def _best_row(self, lacking_bytes: int, max_bytes: int, excluded: Collection[VmId]) -> int | None:
+        """Return the row of the smallest VM that is enough, or else of the largest. None: none fits."""
+        vms = self._smallest_first
+        too_large = bisect_right(vms, max_bytes, key=self._sizes.__getitem__)
+        enough = bisect_left(vms, lacking_bytes, hi=too_large, key=self._sizes.__getitem__)
+        rows = chain(range(enough, too_large), reversed(range(enough)))
+        return next((row for row in rows if vms[row] not in excluded), None)
 
 
 def propose_relief(cluster: Cluster, volume: VolumeId, lacking_bytes: int, max_moves: int) -> MoveProposal:
-    """Return `propose_moves`, but leave the other volumes less of a margin if only that frees enough."""
-    proposal = propose_moves(cluster, volume, lacking_bytes, max_moves)
+    """Return a proposal that leaves the other volumes less of a margin if only that frees enough."""
+    proposal = MovableVms(cluster, volume).propose(lacking_bytes, max_moves)
     if not proposal.lacking_bytes or len(proposal.moves) == max_moves:
         return proposal
-    spare = spare_bytes_by_volume(cluster, volume, _TIGHT)
-    tight = _moves_within(cluster, volume, lacking_bytes, max_moves, (), spare)
+    tight = MovableVms(cluster, volume, _TIGHT).propose(lacking_bytes, max_moves)
     if tight.lacking_bytes:
         return proposal
     return tight
-
-
-def _moves_within(
-    cluster: Cluster,
-    volume: VolumeId,
-    lacking_bytes: int,
-    max_moves: int,
-    staying: Collection[VmId],
-    spare: dict[VolumeId, int],
-) -> MoveProposal:
-    sizes = sizes_on(cluster, volume)
-    candidates = [
-        vm for vm in sizes if sizes[vm] and vm not in staying and not why_files_stay(cluster, cluster.vms[vm])
-    ]
-    moves: list[MoveStorage] = []
-    while lacking_bytes > 0 and len(moves) < max_moves:
-        most_spare_bytes = max(spare.values(), default=0)
-        candidates = [vm for vm in candidates if sizes[vm] <= most_spare_bytes]
-        if not candidates:
-            break
-        # The smallest one that is enough, or else the largest.
-        vm_id = next((vm for vm in reversed(candidates) if sizes[vm] >= lacking_bytes), candidates[0])
-        candidates.remove(vm_id)
-        vm = cluster.vms[vm_id]
-        target = _emptiest_volume(cluster, vm, spare)
-        whole_bytes = stored_bytes(cluster, vm)
-        if target is None or whole_bytes > spare[target] or MoveStorage(vm_id, target).refusals(cluster):
-            continue
-        moves.append(MoveStorage(vm_id, target))
-        spare[target] -= whole_bytes
-        lacking_bytes -= sizes[vm_id]
-    return MoveProposal(moves, max(0, lacking_bytes))
 
 
 def spread_moves(cluster: Cluster, vms: Iterable[VmId], targets: Iterable[VolumeId]) -> list[MoveStorage]:

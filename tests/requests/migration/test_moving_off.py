@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
-from hvgui.requests.migration.moving_off import propose_moves, propose_relief, spread_moves
+from hvgui.requests.migration.moving_off import MovableVms, propose_relief, spread_moves
 from hvgui.requests.migration.storage_migration import MoveStorage
 from space_labs import cluster_with, guest_of
 from storage_labs import VOLUME1, VOLUME2
@@ -16,12 +16,12 @@ from storage_labs import VOLUME1, VOLUME2
 def test_smallest_vm_that_is_enough_and_can_move_is_proposed():
     paused = replace(guest_of(3, 160), state=VmState.PAUSED)
     cluster = cluster_with(guest_of(0, 500), guest_of(1, 200), guest_of(2, 100), paused)
-    assert propose_moves(cluster, VOLUME1, 150 * GIB, 9) == ([MoveStorage(1, VOLUME2)], 0)
+    assert MovableVms(cluster, VOLUME1).propose(150 * GIB, 9) == ([MoveStorage(1, VOLUME2)], 0)
 
 
 def test_proposal_never_fills_another_volume_and_says_what_is_lacking():
     cluster = cluster_with(guest_of(0, 200), guest_of(1, 100), guest_of(2, 700, VOLUME2))
-    assert propose_moves(cluster, VOLUME1, 150 * GIB, 9) == ([MoveStorage(1, VOLUME2)], 50 * GIB)
+    assert MovableVms(cluster, VOLUME1).propose(150 * GIB, 9) == ([MoveStorage(1, VOLUME2)], 50 * GIB)
 
 
 def test_vms_that_only_fit_one_at_a_time_are_refused_together():

@@ -7,8 +7,9 @@ recent growth of a volume's use that is faster than its trend.
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import date, timedelta
+from functools import cache, partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -52,7 +53,7 @@ from hvgui.requests.findings.parts import (
 )
 from hvgui.requests.findings.volumes import full_drive, full_volume, gain_text, more_space_fix
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
-from hvgui.requests.migration.moving_off import ROOMY, propose_moves, spare_bytes_by_volume, stored_bytes
+from hvgui.requests.migration.moving_off import ROOMY, MovableVms, spare_bytes_by_volume, stored_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.verdicts.storage_statements import fullness
@@ -126,7 +127,8 @@ def space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             yield finding
         node = of_node(cluster.nodes[drive.node])
         yield from _left_paused_findings(cluster, StoragePlace.on_drive(drive), node, paused)
-    yield from (_old_checkpoints_finding(cluster, old) for old in old_sets)
+    movable_on = cache(partial(MovableVms, cluster))
+    yield from (_old_checkpoints_finding(cluster, old, movable_on) for old in old_sets)
     vms_with_old_checkpoints = {old.vm.id for old in old_sets}
     for vm in with_checkpoints:
         if vm.id not in vms_with_old_checkpoints and deleted(vm.snapshots) and vm.task is None:
@@ -223,7 +225,7 @@ def _free_space_fix(
     free_bytes = volume.size_bytes - volume.used_bytes
     wanted_bytes = max(round((1 - ROOMY) * volume.size_bytes), growth_bytes) - sum(old.freed_bytes for old in old_sets)
     lacking_bytes = max(wanted_bytes, _merge_room_bytes(old_sets)) - free_bytes
-    moves = _moves_away(cluster, volume, lacking_bytes, {old.vm.id for old in old_sets})
+    moves = _moves_away(MovableVms(cluster, volume.id), lacking_bytes, {old.vm.id for old in old_sets})
     if moves is None or not (moves or old_sets):
         return _extension_fix(cluster, volume, growth_bytes)
     if not old_sets:
@@ -289,16 +291,10 @@ def _move_text(cluster: Cluster, moves: Sequence[MoveStorage]) -> str:
     return f"Move the storage of {some_vms(cluster, [move.vm for move in moves])} to {where}"
 
 
-def _moves_away(
-    cluster: Cluster, volume: Volume, lacking_bytes: int, staying: Collection[VmId]
-) -> list[MoveStorage] | None:
+def _moves_away(movable: MovableVms, lacking_bytes: int, staying: Collection[VmId]) -> list[MoveStorage] | None:
     """Return few and small moves that free so much on a volume. None: the other volumes can't take that."""
-    if lacking_bytes <= 0:
-        return []
-    proposal = propose_moves(cluster, volume.id, lacking_bytes, _MAX_MOVES, staying)
-    if proposal.lacking_bytes:
-        return None
-    return proposal.moves
+    proposal = movable.propose(lacking_bytes, _MAX_MOVES, staying)
+    return None if proposal.lacking_bytes else proposal.moves
 
 
 # Checkpoints
@@ -367,7 +363,9 @@ def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldC
     )
 
 
-def _old_checkpoints_finding(cluster: Cluster, old: _OldCheckpoints) -> HealthFinding:
+def _old_checkpoints_finding(
+    cluster: Cluster, old: _OldCheckpoints, movable_on: Callable[[VolumeId], MovableVms]
+) -> HealthFinding:
     vm = old.vm
     count = len(old.checkpoints)
     volume = None if old.volume is None else cluster.volumes[old.volume]
@@ -382,7 +380,7 @@ def _old_checkpoints_finding(cluster: Cluster, old: _OldCheckpoints) -> HealthFi
         consequence += f", and merging needs an estimated {lacking} more than is free there."
         moves = None
         if volume is not None:
-            moves = _moves_away(cluster, volume, _merge_room_bytes([old]) - free_bytes, (vm.id,))
+            moves = _moves_away(movable_on(volume.id), _merge_room_bytes([old]) - free_bytes, (vm.id,))
     elif vm.is_running:
         consequence += f", and {plural(count, 'grows', 'grow')} with what the guest writes."
     else:
