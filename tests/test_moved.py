@@ -24,8 +24,9 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
+from hvgui.lab.health.check import validate
 from hvgui.lab.scenarios.toml_tables import ScenarioText, Table
-from hvgui.lab.validation.running import ValidationPlan, validate
+from hvgui.lab.validation.running import ValidationPlan
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")

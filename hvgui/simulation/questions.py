@@ -21,10 +21,11 @@ from hvgui.engine.state.world import Silent
 from hvgui.lab.forecasts.balancing import plan_balance
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.health.check import validate
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.maintenance.last_night import compare_last_night
 from hvgui.lab.maintenance.planning import PlanWatcher
-from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, chosen_tests, validate
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, chosen_tests
 from hvgui.lab.what_if.analysis import Watcher, cases_of, run_study
 from hvgui.lab.workers.process_pool import open_executor
 from hvgui.requests.capacity_options import NewVmsOption

@@ -23,7 +23,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.reports.validation_report import validation_html
 from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
-from hvgui.lab.validation.running import PacedProgress, ValidationPlan, validate
+from hvgui.lab.health.check import validate
+from hvgui.lab.validation.running import PacedProgress, ValidationPlan
 
 _BEAT_MS = 10
 _ROUNDS = sized(20, 1)

@@ -33,10 +33,11 @@ from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.validation_report import validation_html_pieces
 from hvgui.lab.batch.cluster_source import load_cluster
+from hvgui.lab.health.check import validate
 from hvgui.lab.health.lab_caveat import lab_caveat
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.validation.definitions import ValidationTest
-from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress, chosen_tests, validate
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress, chosen_tests
 
 _MAX_TITLES = 3
 

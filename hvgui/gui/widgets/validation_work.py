@@ -13,7 +13,7 @@ from hvgui.cluster.results.validation import ValidationReport, ValidationResult
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
 from hvgui.lab.validation.definitions import ValidationTest
-from hvgui.lab.validation.running import PacedProgress, ValidationPlan, save_report, validate
+from hvgui.lab.validation.running import PacedProgress, ValidationPlan, save_report
 
 
 @dataclass(frozen=True)
@@ -83,7 +83,9 @@ class ValidationWork(BackgroundWork):
 def _validated(
     cluster: Cluster, plan: ValidationPlan, lab: Path | None, progress: _ValidationProgress
 ) -> FinishedValidation:
-    from hvgui.lab.health.lab_caveat import lab_caveat  # noqa: PLC0415  the window opens without Health
+    # The window opens without Health.
+    from hvgui.lab.health.check import validate  # noqa: PLC0415
+    from hvgui.lab.health.lab_caveat import lab_caveat  # noqa: PLC0415
 
     report = validate(cluster, plan, progress)
     caveat = lab_caveat(cluster)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
 from math import inf
 from pathlib import Path
 
@@ -21,7 +21,9 @@ from hvgui.cluster.records.gaps import BadState, Question
 from hvgui.cluster.records.past_readings import Reading
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.severity import HealthSeverity
+from hvgui.cluster.results.validation import ValidationReport
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS
 from hvgui.cluster.rules.knowledge.gaps import doubts
 from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.vm_hardware import is_imported
@@ -54,6 +56,7 @@ from hvgui.lab.health.since import compare_readings
 from hvgui.lab.health.stopped_vms import with_unfixed_findings
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.messages.errors import LabError
+from hvgui.lab.validation.running import ValidationPlan, ValidationProgress, run_tests
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.findings.faults import open_fault_findings
@@ -107,6 +110,27 @@ def check_health(world: World, on_progress: Progress = lambda _: None, since: Re
         )
 
     return _build_report(evidence, findings, since, _REAL_CHECK_CACHE.of(real, check_real, world.seed))
+
+
+def validate(
+    cluster: Cluster, plan: ValidationPlan, watcher: ValidationProgress | None = None, *, world: World | None = None
+) -> ValidationReport:
+    """Run the tests of Validate, each with the findings of Health whose entries name it, so that the two agree.
+
+    `world`: the cluster's simulation, if the caller has it. Failures are tried on copies of it.
+    """
+    progress = watcher or ValidationProgress()
+    evidence = HealthEvidence(cluster, plan.lab_time_ns, is_complete=True, world=world)
+    evidence.pause = progress.yield_control
+    findings = cache(partial(_own_findings, evidence))
+
+    def findings_of_test(test_id: str) -> list[HealthFinding]:
+        kinds = {kind for check in HEALTH_CHECKS if check.validate == test_id for kind in check.kinds}
+        if not kinds or not plan.is_formed:
+            return []
+        return [finding for finding in findings() if finding.kind in kinds]
+
+    return run_tests(cluster, plan, progress, world, findings_of_test)
 
 
 def _simulate_failures(world: World, on_progress: Progress) -> HealthEvidence:
@@ -166,6 +190,19 @@ def with_health(record: ClusterRecord) -> ClusterRecord:
 
 def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return one finding for each cause, the worst first."""
+    findings = _own_findings(evidence)
+    # These stand in where no other finding explains a problem.
+    findings += [*night_findings(evidence, findings), *validated_findings(evidence, findings)]
+    findings = list(with_questions(evidence.cluster, findings))
+    # Among findings of the same rank, the one about a VM of higher priority comes first.
+    by_priority = sorted(
+        _with_unique_keys(findings), key=lambda finding: -_highest_vm_priority(evidence.cluster, finding)
+    )
+    return sorted(by_priority, key=_sort_key)
+
+
+def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
+    """Return the findings that need neither a patch night nor Validate, without those that another one covers."""
     bound = [*bound_vm_findings(evidence), *own_share_findings(evidence.cluster)]
     # VMs that can't fail over for a cause with its own finding aren't counted again as a lack of capacity.
     objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
@@ -190,19 +227,11 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         *apart_findings(evidence),
         *not_read_findings(evidence),
     ]
-    # Drop what another finding covers. Only then add those that stand in where no other explains a problem.
     keys = {finding.key for finding in findings}
     symptoms = symptom_keys(evidence.cluster)
-    findings = [
+    return [
         finding for finding in findings if _COVERING_KEYS.get(finding.key) not in keys and finding.key not in symptoms
     ]
-    findings += [*night_findings(evidence, findings), *validated_findings(evidence, findings)]
-    findings = list(with_questions(evidence.cluster, findings))
-    # Among findings of the same rank, the one about a VM of higher priority comes first.
-    by_priority = sorted(
-        _with_unique_keys(findings), key=lambda finding: -_highest_vm_priority(evidence.cluster, finding)
-    )
-    return sorted(by_priority, key=_sort_key)
 
 
 def _highest_vm_priority(cluster: Cluster, finding: HealthFinding) -> Priority:

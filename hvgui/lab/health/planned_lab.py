@@ -24,7 +24,7 @@ from hvgui.exchange.building.lab_plan import LabPlan
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.check import Progress, first_look
-from hvgui.lab.validation.running import ValidationPlan, validate
+from hvgui.lab.validation.running import ValidationPlan, ValidationProgress, run_tests
 from hvgui.requests.verdicts.assessment import assess
 
 _MAX_COUNTED_NODES = 16
@@ -61,7 +61,7 @@ def preview_lab(plan: LabPlan, on_progress: Progress = lambda _: None) -> LabPre
     on_progress(0.1)
     world = new_world(record, plan.seed, at_second=MORNING_SECONDS)
     cluster = world.cluster
-    validation = validate(Cluster(record), ValidationPlan(is_formed=False))
+    validation = run_tests(Cluster(record), ValidationPlan(is_formed=False), ValidationProgress())
     on_progress(0.2)
     assessment = assess(cluster)
     on_progress(0.3)

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, Question
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.health.catalogue import check_of
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.requests.health.report import HealthFinding
@@ -21,6 +22,8 @@ def with_questions(cluster: Cluster, findings: Iterable[HealthFinding]) -> Itera
     doubted = _doubted_objects(open_gaps(cluster))
     for finding in findings:
         check = check_of(finding.key)
+        if check is not None and check.validate is None and finding.severity is HealthSeverity.CRITICAL:
+            _log.error("The finding %s is critical, but its entry names no test of Validate", finding.key)
         if check is None and finding.is_gap:
             yield finding
         elif check is None:

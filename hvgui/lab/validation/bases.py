@@ -161,7 +161,7 @@ BASES: dict[str, Bases] = {
     "system.versions": (*_OF_NODES, *RELEASES),
     "system.service-packs": (*_OF_NODES, *RELEASES),
     "system.updates": (*_OF_NODES, *UPDATES),
-    "system.system-drive": (*_OF_NODES, *SYSTEM_DRIVES),
+    "system.system-drive": (*_OF_NODES, *SYSTEM_DRIVES, read_if_asked(Topic.SYSTEM_SPACE)),
     "system.manufacturers": (*NODES, *PROCESSORS),
     "system.features": (
         *PROCESSORS,

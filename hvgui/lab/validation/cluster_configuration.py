@@ -251,7 +251,7 @@ TESTS = (
         "cluster.resource-status",
         _CLUSTER,
         "Validate Resource Status",
-        "Checks that no virtual machine has failed.",
+        "Checks that no virtual machine, role or replication has failed.",
         _check_vm_states,
         needs_vms,
     ),

@@ -6,7 +6,6 @@ import difflib
 import hashlib
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import chain
 from pathlib import Path
 
 import msgspec
@@ -40,9 +39,10 @@ from hvgui.lab.validation import (
 from hvgui.lab.validation.bases import ANYTHING, BASES, FROM_ASSUMPTION
 from hvgui.lab.validation.causes import with_severity
 from hvgui.lab.validation.definitions import APPLIES_BY, ValidatedCluster, ValidationTest, failure_finding
-from hvgui.lab.validation.shared_findings import reported_state_findings
+from hvgui.lab.validation.shared_findings import with_findings_of_health
 from hvgui.lab.validation.unknowns import UnknownFact
 from hvgui.lab.workers.pacing import wall_time
+from hvgui.requests.health.report import HealthFinding
 
 MAX_FINDINGS = 200
 """Maximum per test. Further findings are only counted."""
@@ -90,14 +90,17 @@ class ValidationProgress:
         """Called every few milliseconds, and may wait. Raises ValidationCanceledError to cancel the validation."""
 
 
-def validate(
-    cluster: Cluster, plan: ValidationPlan, watcher: ValidationProgress | None = None, *, world: World | None = None
+def run_tests(
+    cluster: Cluster,
+    plan: ValidationPlan,
+    progress: ValidationProgress,
+    world: World | None = None,
+    findings_of_health: Callable[[str], Iterable[HealthFinding]] = lambda _: (),
 ) -> ValidationReport:
     """Run the tests on a cluster that doesn't change meanwhile. Tests that didn't run are canceled.
 
-    `world`: the cluster's simulation, if the caller has it. Failures are tried on copies of it.
+    Health runs them for causes of their own. Users get `validate`, which gives each test the findings of Health too.
     """
-    progress = watcher or ValidationProgress()
     subject = ValidatedCluster(
         cluster,
         plan.take_offline,
@@ -112,7 +115,7 @@ def validate(
         for number, test in enumerate(plan.tests):
             progress.yield_control()
             progress.begins(test, number)
-            results.append(_run_test(test, subject))
+            results.append(_run_test(test, subject, findings_of_health))
             progress.ended(results[-1])
     except ValidationCanceledError:
         results.extend(_test_result(test, Verdict.CANCELLED) for test in plan.tests[len(results) :])
@@ -128,28 +131,35 @@ def validate(
     )
 
 
-def _run_test(test: ValidationTest, subject: ValidatedCluster) -> ValidationResult:
+def _run_test(
+    test: ValidationTest, subject: ValidatedCluster, findings_of_health: Callable[[str], Iterable[HealthFinding]]
+) -> ValidationResult:
     began = time.monotonic()
     reason = test.needs(subject)
-    if reason:
-        if unknown := subject.unknown(APPLIES_BY.get(test.needs, ())):
-            return _test_result(test, Verdict.NOT_CHECKED, _reasons_not_checked(subject, unknown))
-        note = ValidationFinding(Verdict.NOT_APPLICABLE, subject.cluster.name, reason)
-        return _test_result(test, Verdict.NOT_APPLICABLE, (note,))
-    if not subject.nodes and subject.cluster.nodes:
+    if not reason and not subject.nodes and subject.cluster.nodes:
         findings: tuple[ValidationFinding, ...] = (
             failure_finding(subject.cluster.name, "No node is up, so nothing could be tested.", "Bring the nodes up."),
         )
     else:
-        findings = tuple(_limited_findings(test, subject))
-        unknown = subject.unknown((*BASES.get(test.id, ()), *ANYTHING))
-        findings += _reasons_not_checked(subject, unknown)
+        # A finding of Health counts even if the test has nothing of its own to look at, as with a single node.
+        own = [] if reason else [with_severity(subject.cluster, finding) for finding in test.check(subject)]
+        findings = tuple(_limited_findings(subject, with_findings_of_health(own, findings_of_health(test.id))))
+        if reason and not findings:
+            return _inapplicable_result(test, subject, reason)
+        findings += _reasons_not_checked(subject, subject.unknown((*BASES.get(test.id, ()), *ANYTHING)))
     listing = test.listing(subject) if test.listing is not None else None
     verdicts = {finding.verdict for finding in findings}
     if any(finding.fails_test for finding in findings):
         verdicts.add(Verdict.FAILED)
     verdict = next((candidate for candidate in GRAVEST_FIRST if candidate in verdicts), Verdict.SUCCESS)
     return _test_result(test, verdict, findings, listing, time.monotonic() - began)
+
+
+def _inapplicable_result(test: ValidationTest, subject: ValidatedCluster, reason: str) -> ValidationResult:
+    if unknown := subject.unknown(APPLIES_BY.get(test.needs, ())):
+        return _test_result(test, Verdict.NOT_CHECKED, _reasons_not_checked(subject, unknown))
+    note = ValidationFinding(Verdict.NOT_APPLICABLE, subject.cluster.name, reason)
+    return _test_result(test, Verdict.NOT_APPLICABLE, (note,))
 
 
 def _is_assumed(finding: ValidationFinding, subject: ValidatedCluster) -> bool:
@@ -169,15 +179,14 @@ def _reasons_not_checked(subject: ValidatedCluster, unknown: Sequence[UnknownFac
     return tuple(fact.as_finding(subject.cluster) for fact in reported)
 
 
-def _limited_findings(test: ValidationTest, subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _limited_findings(subject: ValidatedCluster, findings: Iterable[ValidationFinding]) -> Iterator[ValidationFinding]:
     """Return the first findings, plus one that counts the rest and has the most serious of their verdicts."""
     further_count = 0
     worst_verdict = Verdict.SUCCESS
-    findings = chain(reported_state_findings(subject.cluster, test.id), test.check(subject))
     certain_findings = (finding for finding in findings if not _is_assumed(finding, subject))
     for number, finding in enumerate(certain_findings):
         if number < MAX_FINDINGS:
-            yield with_severity(subject.cluster, finding)
+            yield finding
             continue
         further_count += 1
         verdict = Verdict.FAILED if finding.fails_test else finding.verdict

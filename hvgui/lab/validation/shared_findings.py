@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Sequence
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Statement
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidatedObject, ValidationFinding, Verdict
-from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE
-from hvgui.cluster.rules.knowledge.gaps import open_faults
+from hvgui.cluster.rules.health.catalogue import RULE_OF_STATE
 from hvgui.lab.validation.definitions import Examined, examined
-from hvgui.requests.findings.faults import findings_on
 from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.report import HealthFinding
+
+_RULE_OF_KIND = {state.finding_kind: rule for state, rule in RULE_OF_STATE.items()}
 
 
 def from_statement(
@@ -61,15 +61,21 @@ def _verdict(rating: Rating) -> Verdict:
     return Verdict.FAILED if rating is Rating.BAD else Verdict.WARNING
 
 
-def reported_state_findings(cluster: Cluster, test_id: str) -> Iterator[ValidationFinding]:
-    """Yield the findings on the faults that a real cluster has reported, and whose entries name this test."""
-    rules = {
-        kind.finding_kind: rule
-        for kind, rule in RULE_OF_STATE.items()
-        if CHECK_OF_KIND[kind.finding_kind].validate == test_id
-    }
-    if not rules:
-        return
-    faults = (fault for fault in open_faults(cluster) if fault.kind.finding_kind in rules)
-    for finding in findings_on(cluster, faults):
-        yield from_finding(finding, "reported", fails_test=rules[finding.kind].fails_test)
+def with_findings_of_health(
+    own: Sequence[ValidationFinding], of_health: Iterable[HealthFinding]
+) -> list[ValidationFinding]:
+    """Return a test's own findings, after the reported faults and the critical findings that it doesn't have itself."""
+    codes = {finding.code for finding in own if finding.severity}
+    critical = [finding for finding in own if finding.severity == HealthSeverity.CRITICAL.value]
+    critical_objects = {thing for finding in critical for thing in finding.objects}
+    added = []
+    for finding in of_health:
+        if rule := _RULE_OF_KIND.get(finding.kind):
+            added.append(from_finding(finding, "reported", fails_test=rule.fails_test))
+        elif finding.severity is HealthSeverity.CRITICAL and finding.kind not in codes:
+            shown = from_finding(finding, finding.kind)
+            # One on the whole cluster has no objects that could tell it from the test's own.
+            is_new = critical_objects.isdisjoint(shown.objects) if shown.objects else not critical
+            if is_new:
+                added.append(shown)
+    return [*added, *own]

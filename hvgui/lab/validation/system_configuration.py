@@ -433,7 +433,7 @@ TESTS = (
     _system_test(
         "system-drive",
         "Validate System Drive Variable",
-        "Checks that all nodes have the same system drive letter.",
+        "Checks that all nodes have the same system drive letter, and free space there.",
         _sameness_check(
             "uneven-system-drives",
             lambda _, node: node.system_drive.upper(),

@@ -236,7 +236,7 @@ TESTS = (
         "cluster.vm-storage",
         Category.CLUSTER,
         "Validate Hyper-V Virtual Machine Storage Configuration",
-        "Checks that the disks of clustered virtual machines are on shared storage.",
+        "Checks that the disks of clustered virtual machines are on shared storage, and that no disk chain is damaged.",
         _check_storage,
         needs_vms,
     ),

@@ -21,7 +21,8 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.features.overview.verdicts import assess
 from hvgui.gui.model.labels.vms import vm_state
-from hvgui.lab.validation.running import ValidationPlan, validate
+from hvgui.lab.health.check import validate
+from hvgui.lab.validation.running import ValidationPlan
 from hvgui.lab.what_if.analysis import report_of
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

@@ -29,7 +29,8 @@ from hvgui.engine.balancing.search import ChangingOwners
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity, more_like
 from hvgui.engine.new_world import new_world
 from hvgui.lab.failures.verdicts import stopped_to_make_room
-from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
+from hvgui.lab.health.check import validate
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.failover_rules.refusals import refusal

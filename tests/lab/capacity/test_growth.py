@@ -23,9 +23,9 @@ from hvgui.engine.new_world import new_world
 from hvgui.exchange.reports.capacity_report import capacity_html
 from hvgui.lab.capacity.options import capacity_options
 from hvgui.lab.capacity.report import capacity_report
-from hvgui.lab.health.check import first_look
+from hvgui.lab.health.check import first_look, validate
 from hvgui.lab.health.trial import try_fix
-from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from measured_inventories import READ_AT, imported, inventory, vm
 
 _SIZE_GIB = 10_000

@@ -20,10 +20,11 @@ from hvgui.engine import run
 from hvgui.engine.procedures.nodes.planned_requests import RequestDue
 from hvgui.engine.state.world import Silent, World
 from hvgui.lab.forecasts.recovery import forecast_recovery
+from hvgui.lab.health.check import validate
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.maintenance import risk_trials
 from hvgui.lab.replay.script import ReplayScript, play
-from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.lab.what_if.trial import requests_of, run_trial
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.sans import FailSan

@@ -45,9 +45,9 @@ from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.features.storage.properties import volume_sections
 from hvgui.gui.model.labels.storage import mpio_rows
 from hvgui.lab.capacity.report import capacity_report
-from hvgui.lab.health.check import findings_of, first_look
+from hvgui.lab.health.check import findings_of, first_look, validate
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.lab.what_if.trial import remaining_capacity
 from hvgui.requests.health.report import HealthFinding
 

@@ -14,10 +14,10 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.engine.new_world import new_world
-from hvgui.lab.health.check import check_health, first_look
+from hvgui.lab.health.check import check_health, first_look, validate
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.importing.inventory import import_inventory
-from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress, validate
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress
 from hvgui.requests.health.report import PATCH_NIGHT, HealthReport
 
 Json = dict[str, Any]

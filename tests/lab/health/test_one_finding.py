@@ -23,9 +23,9 @@ from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidationFinding, ValidationResult, Verdict
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
-from hvgui.lab.health.check import first_look
+from hvgui.lab.health.check import first_look, validate
 from hvgui.lab.validation.causes import KEYS_OF_CAUSES
-from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan
 from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.nodes.failures import MisconfigureNode

@@ -8,9 +8,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, misconfigured
-from hvgui.lab.health.check import first_look
+from hvgui.lab.health.check import first_look, validate
 from hvgui.lab.validation import network
-from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from validation_faults import FAULTS, LAST, healthy_record
 
 STORED_KEYS = {

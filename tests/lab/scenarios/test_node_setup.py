@@ -12,9 +12,10 @@ from hvgui.cluster.records.nodes import Installation, InstallationOption
 from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
+from hvgui.lab.health.check import validate
 from hvgui.lab.scenarios.scenario import read_scenario
 from hvgui.lab.scenarios.toml_tables import ScenarioError
-from hvgui.lab.validation.running import ValidationPlan, validate
+from hvgui.lab.validation.running import ValidationPlan
 from hvgui.requests.network.cluster_networks import SetAddress, SetLinkLatency, SetNetworkRole
 from hvgui.requests.nodes.failures import MisconfigureNode, SetNodeRight
 from hvgui.requests.storage.sans import PresentLun, SetReservations, SetSanLatency

@@ -8,8 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.validation import ValidationResult, Verdict
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.lab.health.check import validate
 from hvgui.lab.validation import storage_spaces_direct
-from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan, validate
+from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan
 from pool_labs import pool_record
 from validation_faults import FAULTS, Fault, healthy_record
 

@@ -15,7 +15,8 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
-from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from hvgui.lab.health.check import validate
+from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.cluster_networks import (
     CutLink,

@@ -20,8 +20,9 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.exchange.reports.validation_report import validation_html
 from hvgui.lab.batch.cluster_source import load_cluster
+from hvgui.lab.health.check import validate
 from hvgui.lab.validation.bases import BASES
-from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan, validate
+from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan
 from imperfect_inventories import imperfect_readings
 from less_knowledge import with_less_knowledge
 

@@ -14,6 +14,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.validation import Category, ValidationResult, Verdict
 from hvgui.exchange.building.samples import sample, sample_names
+from hvgui.lab.health.check import validate
 from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest
 from hvgui.lab.validation.running import (
     ALL_TESTS,
@@ -24,7 +25,6 @@ from hvgui.lab.validation.running import (
     ValidationPlan,
     ValidationProgress,
     chosen_tests,
-    validate,
 )
 from validation_faults import healthy_record
 

@@ -17,10 +17,10 @@ from hvgui.engine.balancing.drain_and_fill import DAMAGED_CHAIN
 from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.balancing import Wish, plan_balance_for_cluster
 from hvgui.lab.forecasts.forecast import forecast
-from hvgui.lab.health.check import findings_of
+from hvgui.lab.health.check import findings_of, validate
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.messages.frames import Forecast
-from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.nodes.failures import CrashNode

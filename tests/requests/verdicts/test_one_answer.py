@@ -12,7 +12,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.details.failure_forecast import failure_forecast_of
-from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, validate
+from hvgui.lab.health.check import validate
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.verdicts.assessment import assess

@@ -19,8 +19,9 @@ from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.lab.health.check import validate
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
-from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from small_cluster import small_record, small_vm
 from user_actions import (
     answer_text,

@@ -111,8 +111,9 @@ class HealthCheck(NamedTuple):
     """The kinds of its findings: a rule for a reported fault, or else how the keys begin."""
     needs: tuple[Topic, ...]
     """If the query for one of these fails, the condition may be there unseen, and its questions are unknown."""
-    validate: str | None = None
-    """The test of Validate that shows it."""
+    validate: str | None
+    """The test of Validate that shows its reported faults, and its other findings if they're critical. None: it's
+    never critical."""
     changes: tuple[Question, ...] = ()
     """The questions whose answers the condition changes."""
     endangers: tuple[RequestAction, ...] = ()

@@ -17,9 +17,10 @@ CHECKS = (
         "Replication has stopped or lags",
         ("replication",),
         (Topic.REPLICATION,),
+        validate="cluster.resource-status",
         remark="It lags if it has missed three cycles and is at least 15 minutes behind",
     ),
-    HealthCheck("Disk isn't replicated", ("unreplicated-disk",), (Topic.REPLICATION,)),
+    HealthCheck("Disk isn't replicated", ("unreplicated-disk",), (Topic.REPLICATION,), validate=None),
     HealthCheck(
         "Replica Broker is down",
         (
@@ -42,6 +43,7 @@ CHECKS = (
         "Missing or expiring certificate",
         ("replica-certificate-missing", "replica-certificate-expires"),
         (Topic.REPLICA_CERTIFICATES,),
+        validate=None,
         endangers=(RequestAction.MOVE_TO,),
         remark="For primary VMs, from 30 days before it expires",
     ),
@@ -49,6 +51,7 @@ CHECKS = (
         "The replicas couldn't all start beside the running VMs",
         ("replicas-dont-fit",),
         (Topic.REPLICATION,),
+        validate=None,
         remark="Test failovers aren't checked",
     ),
 )

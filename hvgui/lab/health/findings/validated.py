@@ -10,7 +10,7 @@ from hvgui.cluster.results.validation import ValidationFinding, Verdict
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.slow_links import with_cost_of_slow_link
 from hvgui.lab.validation.causes import KEYS_OF_CAUSES, SLOW_LINK_CODES, URGENT_CAUSES
-from hvgui.lab.validation.running import BY_ID, ValidationPlan, ValidationProgress, validate
+from hvgui.lab.validation.running import BY_ID, ValidationPlan, ValidationProgress, run_tests
 from hvgui.requests.findings.parts import key_of, of_cluster
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 
@@ -33,7 +33,7 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
         return
     explained = {code for finding in others for code in finding.explains}
     plan = ValidationPlan(tuple(BY_ID[test] for test in KEYS_OF_CAUSES))
-    for result in validate(evidence.cluster, plan, _EvidenceProgress(evidence)).results:
+    for result in run_tests(evidence.cluster, plan, _EvidenceProgress(evidence)).results:
         keys = KEYS_OF_CAUSES[result.id]
         by_key: dict[str, list[ValidationFinding]] = {}
         for trouble in result.findings:
