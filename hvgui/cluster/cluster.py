@@ -320,7 +320,7 @@ class Cluster:
                 self.memory_changes += 1
             known = self.luns.get(record.id) if isinstance(record, Lun) else None
             is_new_use = isinstance(record, Lun) and (known is None or known.use is not record.use)
-            if is_new_use or isinstance(record, (Node, Network, Link, San, StoragePath)):
+            if is_new_use or isinstance(record, (Node, Network, Link, VirtualSwitch, San, StoragePath)):
                 self.remembered = {}
             if isinstance(record, (Node, Network, Link, San, StoragePath, Lun)):
                 self.access_changes += 1
@@ -345,6 +345,7 @@ class Cluster:
     def remove_volume(self, volume: VolumeId) -> None:
         """Remove a Cluster Shared Volume. Its ID isn't reused."""
         del self.volumes[volume]
+        self.doubt_changes += 1
         self.access_changes += 1
         self._changed.pop((Volume, volume), None)
         self._removed_volumes.append(volume)
@@ -676,6 +677,8 @@ def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
         or before.more_dvds is not vm.more_dvds
         or before.protection is not vm.protection
         or before.snapshots is not vm.snapshots
+        or before.highly_available != vm.highly_available
+        or len(before.adapters) != len(vm.adapters)
         or before.name != vm.name
         or before.notes != vm.notes
     )
@@ -686,8 +689,9 @@ def _is_reached_as(vm: VirtualMachine, host: str) -> bool:
 
 
 def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:
-    """Cache the results of a function until a node, a network, a link, a SAN, a path, a LUN's use or the gaps change.
+    """Cache the results of a function until a node, its networks, its storage paths or the gaps change.
 
+    That includes switches, SANs and the use of LUNs.
     The function must not read any other part of the cluster, and callers must not modify its results.
     """
 

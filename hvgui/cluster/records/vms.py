@@ -311,6 +311,11 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return (self.state is _CRITICAL or self.starts_again) and not self.is_failed
 
     @property
+    def should_run(self) -> bool:
+        """Return whether the VM is on, or is only down because of a failure."""
+        return self.state.holds_memory or self.is_awaited or self.is_failed
+
+    @property
     def is_running(self) -> bool:
         """Return whether the guest is running. It isn't while the VM is starting, paused, saved or off."""
         return self.state is _RUNNING

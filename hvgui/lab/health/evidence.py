@@ -168,9 +168,11 @@ class HealthEvidence:
 
     def stays_offline(self, vm: VirtualMachine) -> bool:
         """Return whether a VM doesn't run again after its node has failed, or that isn't known."""
-        result = self.losses.get(vm.owner)
-        if result is None or not vm.state.holds_memory:
+        if not vm.state.holds_memory:
             return False
+        result = self.losses.get(vm.owner)
+        if result is None:  # Its node has dropped out already, so the failure wasn't judged.
+            return True
         is_unknown = result.answer != "yes" and not result.offline and not result.restarts
         return vm.id in result.offline or is_unknown
 

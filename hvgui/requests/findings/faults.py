@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction
-from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, severity_of_fault, still_applies
 from hvgui.cluster.rules.health.check import Each, FaultRule, volume_of
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.node_drives import with_present_drives
@@ -43,9 +43,7 @@ def _by_cause(cluster: Cluster, faults: Iterable[ReportedFault]) -> list[list[Re
     grouped = defaultdict(list)
     for fault in faults:
         rule = RULE_OF_STATE.get(fault.kind)
-        if rule is None or not rule.applies(cluster, fault):
-            continue
-        if rule.is_of_volume and volume_of(cluster, fault) is None:
+        if rule is None or not still_applies(cluster, fault):
             continue
         if rule.each is Each.FAULT:
             single.append([fault])
@@ -88,7 +86,7 @@ def _finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding
     name = _cause_name(cluster, rule, first)
     return HealthFinding(
         key_of(first.kind.finding_kind, name) if name else first.kind.finding_kind,
-        _severity(cluster, rule, faults),
+        min((severity_of_fault(cluster, fault) for fault in faults), key=list(HealthSeverity).index),
         rule.title.format_map(words),
         rule.consequence.format_map(words),
         tuple(objects) or (of_cluster(cluster),),
@@ -99,12 +97,6 @@ def _finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding
         explains=rule.explains,
         endangers_instead=() if all(map(rule.is_harmless, faults)) else None,
     )
-
-
-def _severity(cluster: Cluster, rule: FaultRule, faults: Sequence[ReportedFault]) -> HealthSeverity:
-    if isinstance(rule.severity, HealthSeverity):
-        return rule.severity
-    return min((rule.severity(cluster, fault) for fault in faults), key=list(HealthSeverity).index)
 
 
 def _words(rule: FaultRule, faults: Sequence[ReportedFault], who: list[str], parts: list[str]) -> dict[str, object]:
@@ -138,7 +130,7 @@ def fault_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     if groups_of_vm:
         groups = dict.fromkeys(group for vm in effect.vms for group in groups_of_vm.get(vm.id, ()))
         faults = (fault for group in groups for fault in faults_of_group[group])
-        yield from findings_on(cluster, (fault for fault in faults if fault.vm in cluster.vms))
+        yield from findings_on(cluster, faults)
     if effect.action in _SYSTEM_DRIVE.endangers:
         others = with_present_drives(cluster, others)
     if concerning := {fault for fault in others if _concerns(cluster, fault, effect)}:

@@ -69,4 +69,4 @@ def _other_file_findings(cluster: Cluster, paths: dict[VmId, str]) -> Iterator[H
 
 def _should_fail_over(cluster: Cluster, vms: list[VmId]) -> bool:
     records = (cluster.vms[vm] for vm in vms)
-    return any(vm.highly_available and (vm.state.holds_memory or vm.is_awaited) for vm in records)
+    return any(vm.highly_available and vm.should_run for vm in records)

@@ -72,7 +72,7 @@ def _tied_vm_finding(
     cluster: Cluster, vm: VirtualMachine, kind: str, title: str, advice: str, stays_offline: bool
 ) -> HealthFinding:
     node = cluster.nodes[vm.owner]
-    if vm.is_awaited:
+    if vm.is_awaited or vm.is_failed:
         severity = CRITICAL
         consequence = "It's offline, and no other node can start it."
     elif not vm.state.holds_memory:

@@ -219,7 +219,7 @@ def wrong_yes(case: Case) -> set[Question]:
     alone = [answers_with(name, has_pool=case.has_pool) for name in faults]
     if all(answers.yes == answers_with(has_pool=case.has_pool).yes for answers in alone):
         return set()
-    inventory = _with_failed_query(case) if case.query else _with_both(case)
+    inventory = _with_failed_query(case) if case.query else with_both(case)
     if inventory is None:
         return set()
     together = answers_of(inventory)
@@ -244,7 +244,7 @@ def _with_failed_query(case: Case) -> Json | None:
     return inventory | {"problems": [{"where": where, "message": "Access is denied."} for where in places]}
 
 
-def _with_both(case: Case) -> Json | None:
+def with_both(case: Case) -> Json | None:
     """None: one overwrites or removes what the other changes, so that there is only one fault."""
     try:
         inventory = spoiled(case.bad_value, case.second, has_pool=case.has_pool)

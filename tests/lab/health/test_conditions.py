@@ -254,7 +254,12 @@ def test_finding_goes_with_its_cause_in_the_lab(folder: Path) -> None:
 
 def test_every_bad_state_has_a_finding(folder: Path) -> None:
     cluster = cluster_of(changed(NO_CONNECTION), folder)
-    faults = [ReportedFault(kind, "HV1", VmId(vm), part="Lager", amount=99 * GIB) for kind in BadState for vm in (0, 1)]
+    faults = [
+        ReportedFault(kind, "HV1", VmId(vm), part=part, amount=99 * GIB)
+        for kind in BadState
+        for vm in (0, 1)
+        for part in ("Lager", "LAN")
+    ]
     cluster = Cluster(replace(cluster.record(), node_drives=(), gaps=FactGaps(faults=tuple(faults), is_recorded=True)))
     assert len(
         {finding.kind for finding in findings(cluster) if finding.key not in keys_anyway(folder, has_pool=False)}

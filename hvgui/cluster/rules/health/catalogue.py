@@ -6,9 +6,11 @@ warnings of requests (`requests/findings/join.py`), the lists Checked and Not ch
 
 from __future__ import annotations
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import ReportedFault
+from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.health import backup, migration, nodes, pool, quorum, replica, setup, vms, volumes
-from hvgui.cluster.rules.health.check import FaultRule, HealthCheck
+from hvgui.cluster.rules.health.check import FaultRule, HealthCheck, volume_of
 
 CHECKS_BY_SUBJECT = {
     "Quorum": quorum.CHECKS,
@@ -24,6 +26,25 @@ CHECKS_BY_SUBJECT = {
 HEALTH_CHECKS = tuple(check for checks in CHECKS_BY_SUBJECT.values() for check in checks)
 CHECK_OF_KIND = {kind: check for check in HEALTH_CHECKS for kind in check.kinds}
 RULE_OF_STATE = {rule.state: rule for check in HEALTH_CHECKS for rule in check.finds if isinstance(rule, FaultRule)}
+
+
+def still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether the lab still has the objects of a fault, and hasn't removed its cause."""
+    if fault.vm is not None and fault.vm not in cluster.vms:
+        return False
+    rule = RULE_OF_STATE.get(fault.kind)
+    if rule is None:
+        return True
+    if rule.is_of_volume and volume_of(cluster, fault) is None:
+        return False
+    return rule.applies(cluster, fault)
+
+
+def severity_of_fault(cluster: Cluster, fault: ReportedFault) -> HealthSeverity:
+    """Return how serious a fault is."""
+    rule = RULE_OF_STATE.get(fault.kind)
+    severity = HealthSeverity.WARNING if rule is None else rule.severity
+    return severity if isinstance(severity, HealthSeverity) else severity(cluster, fault)
 
 
 def is_harmless(fault: ReportedFault) -> bool:

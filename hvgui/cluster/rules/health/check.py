@@ -45,6 +45,16 @@ def is_vm_running(cluster: Cluster, fault: ReportedFault) -> bool:
     return fault.vm is None or cluster.vms[fault.vm].is_running
 
 
+def has_its_role(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether the VM of a fault is still clustered. The lab can't remove other roles."""
+    return fault.vm is None or cluster.vms[fault.vm].highly_available
+
+
+def has_an_adapter(cluster: Cluster, fault: ReportedFault) -> bool:
+    """Return whether the VM of a fault still has a network adapter. The fault doesn't say which one it's about."""
+    return fault.vm is None or bool(cluster.vms[fault.vm].adapters)
+
+
 def is_on_its_node(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
     """Return whether an effect involves the node of a fault. A fault of the whole cluster concerns every effect."""
     return not fault.name or any(cluster.nodes[node].name == fault.name for node in effect.nodes)

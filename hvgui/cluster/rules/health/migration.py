@@ -16,12 +16,15 @@ from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
     HealthCheck,
+    has_an_adapter,
+    has_its_node,
+    has_its_role,
     is_on_its_node,
     is_vm_running,
     logged_lines,
 )
 from hvgui.cluster.rules.reported_faults import faults_of
-from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.rules.switches import switch_name, switch_named
 from hvgui.cluster.values.windows_errors import error_sentence
 
 
@@ -30,6 +33,10 @@ def _cause_of_failure(faults: Sequence[ReportedFault]) -> str:
     if other_codes:
         return "Their error codes differ."
     return error_sentence(code) if code else "The code of its cause wasn't read."
+
+
+def _has_its_switch(cluster: Cluster, fault: ReportedFault) -> bool:
+    return has_its_node(cluster, fault) and switch_named(cluster, fault.part) is not None
 
 
 def _uses_its_switch(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
@@ -67,6 +74,7 @@ CHECKS = (
                 Urgency.ON_FAILURE,
                 Each.PART,
                 severity=HealthSeverity.CRITICAL,
+                applies=has_an_adapter,
             ),
         ),
         (Topic.SWITCHES, Topic.VM_ADAPTERS),
@@ -87,6 +95,7 @@ CHECKS = (
                 each=Each.PART,
                 severity=HealthSeverity.CRITICAL,
                 concerns=_uses_its_switch,
+                applies=_has_its_switch,
             ),
         ),
         (Topic.SWITCHES,),
@@ -105,7 +114,7 @@ CHECKS = (
                 "It has a virtual switch, but had no connection when the cluster was read.",
                 "Connect the adapter to its switch again.",
                 each=Each.FAULT,
-                applies=is_vm_running,
+                applies=lambda cluster, fault: is_vm_running(cluster, fault) and has_an_adapter(cluster, fault),
             ),
         ),
         (Topic.VM_ADAPTERS,),
@@ -216,6 +225,7 @@ CHECKS = (
                 "The lab ignores the lock, so it isn't known whether the real cluster allows a move or a drain.",
                 "Find out what has set the role's LockedFromMoving, and clear it before maintenance.",
                 Urgency.IN_MAINTENANCE,
+                applies=has_its_role,
             ),
         ),
         (Topic.ROLES,),
@@ -354,6 +364,7 @@ CHECKS = (
                 "Give each of them its own address.",
                 each=Each.PART,
                 is_between_vms=True,
+                applies=has_an_adapter,
             ),
         ),
         (Topic.VM_ADAPTERS,),

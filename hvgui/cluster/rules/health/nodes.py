@@ -16,7 +16,7 @@ from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
     HealthCheck,
-    always,
+    has_its_role,
     logged_lines,
 )
 from hvgui.cluster.values.names import list_names
@@ -167,7 +167,7 @@ CHECKS = (
                 "Its state, or that of a resource, was {fault.state} when the cluster was read.",
                 "Find the resource in Failover Cluster Manager, and bring it online.",
                 each=Each.FAULT,
-                applies=always,
+                applies=has_its_role,
                 fails_test=True,
             ),
         ),

@@ -15,12 +15,12 @@ from hvgui.cluster.rules.health.check import (
 
 _STORAGE = (Question.STORAGE,)
 _WITHOUT_A_NODE = (RequestAction.DRAIN, RequestAction.TAKE_OUT)
-_UNUSABLE = ("Unhealthy", "Read-only", "No Redundancy", "Detached")
+UNUSABLE_STATES = ("Unhealthy", "Read-only", "No Redundancy", "Detached")
 """States of a pool or a virtual disk that waiting doesn't end."""
 
 
 def _severity_of_state(_: Cluster, fault: ReportedFault) -> HealthSeverity:
-    return critical_if(fault.state in _UNUSABLE)
+    return critical_if(fault.state in UNUSABLE_STATES)
 
 
 CHECKS = (

@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, FactGap, GapCause, ReportedFault, Topic
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
-from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, is_harmless
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, is_harmless, still_applies
 from hvgui.cluster.rules.own_shares import is_share_inside, node_with_share
 from hvgui.cluster.rules.protection import MAX_CHAIN_LINKS, chain_links
 from hvgui.cluster.rules.reported_faults import faults_of
@@ -80,7 +80,7 @@ def files_on_inner_shares(cluster: Cluster) -> dict[VmId, str]:
 def _doubtful_faults(cluster: Cluster) -> Sequence[ReportedFault]:
     """Return the reported faults that make a verdict unknown. A team that still has a link doesn't."""
     doubtful = (fault for fault in cluster.gaps.faults if CHECK_OF_KIND[fault.kind.finding_kind].doubt)
-    return [fault for fault in doubtful if not is_harmless(fault)]
+    return [fault for fault in doubtful if not is_harmless(fault) and still_applies(cluster, fault)]
 
 
 def _faults_of_files(vm: VirtualMachine) -> Iterator[str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
@@ -10,6 +10,8 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.storage_pool import DriveState, Health, lun_name_of
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.health.catalogue import severity_of_fault
+from hvgui.cluster.rules.health.pool import UNUSABLE_STATES
 from hvgui.cluster.rules.pool_health import health
 from hvgui.cluster.rules.storage_access import is_on_offline_volume
 from hvgui.cluster.values.ids import NodeId
@@ -48,7 +50,13 @@ def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFau
         *vm_faults(cluster, parts),
     )
     faults += tuple(health_service_faults(cluster, parts, faults))
-    return tuple({(fault.kind, fault.name, fault.vm, fault.part): fault for fault in faults}.values())
+    distinct: dict[Hashable, ReportedFault] = {}
+    for fault in faults:
+        key = (fault.kind, fault.name, fault.vm, fault.part)
+        earlier = distinct.get(key)
+        if earlier is None or not severity_of_fault(cluster, earlier).is_worse_than(severity_of_fault(cluster, fault)):
+            distinct[key] = fault
+    return tuple(distinct.values())
 
 
 def _cluster_faults(parts: ImportedParts) -> Iterator[ReportedFault]:
@@ -128,7 +136,7 @@ def _pool_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
     states = _storage_states(root.child("storagePool"), "storagePool")
     is_shown_as_degraded = is_degraded and {"Warning", "Degraded"}.issuperset(states)
     if states and Health.OFFLINE not in in_lab and not is_shown_as_degraded:
-        yield ReportedFault(BadState.POOL, state=states[-1])
+        yield ReportedFault(BadState.POOL, state=_worst_state(states))
     for disk in root.quiet_objects("virtualDisks"):
         states = _storage_states(disk, "virtualDisks")
         lost = [state for state in states if state in _LOST_DATA]
@@ -137,13 +145,18 @@ def _pool_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
         if not names.isdisjoint(offline_names) and _TAKEN_OFFLINE.issuperset(states):
             continue
         if states and Health.OFFLINE not in in_lab and (lost or not is_degraded):
-            yield ReportedFault(BadState.VIRTUAL_DISK, name, state=(lost or states)[-1])
+            yield ReportedFault(BadState.VIRTUAL_DISK, name, state=_worst_state(lost or states))
     for job in root.quiet_objects("storageJobs"):
         if not REPAIR_JOB.fullmatch(job.text("Name")):
             if job.one_of(JOB_STATES, "JobState") in ("runs", "waits"):
                 yield ReportedFault(BadState.STORAGE_JOB, part=job.text("Name"))
         elif "Exception" in bad_states(job, "storageJobs.JobState"):
             yield ReportedFault(BadState.REPAIR, job.text("VirtualDisk"))
+
+
+def _worst_state(states: Sequence[str]) -> str:
+    """Return the state that a finding is rated by. Of equally bad ones, the last is the most specific."""
+    return max(reversed(states), key=lambda state: state in UNUSABLE_STATES)
 
 
 def _storage_states(entry: PsObject, section: str) -> list[str]:

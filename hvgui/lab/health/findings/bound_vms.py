@@ -315,9 +315,10 @@ def _missing_switch_findings(
     if not lacking:
         return
     using = [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
-    offline = [vm for vm in using if is_offline_for(evidence, cluster.vms[vm], RefusalCode.NO_SWITCH)]
+    offline = [vm for vm in using if is_offline_for(evidence, cluster.vms[vm], RefusalCode.NO_SWITCH, lacking)]
     finding = missing_switch(cluster, switch, lacking, using, offline)
-    stuck_vms = of_vms(cluster, (vm for vm in using if vm in offline or vm in evidence.bound))
+    stuck = {*offline, *evidence.bound}
+    stuck_vms = of_vms(cluster, (vm for vm in using if vm in stuck))
     fix = _add_switch_fix(cluster, switch, [node.id for node in lacking])
     yield replace(finding, objects=(*finding.objects, *stuck_vms), fix=fix)
 

@@ -70,8 +70,12 @@ def future_shortage_findings(cluster: Cluster, clustered: Sequence[VirtualMachin
     yield from _no_room_to_save_findings(cluster)
 
 
-def is_offline_for(evidence: HealthEvidence, vm: VirtualMachine, code: RefusalCode) -> bool:
-    """Return whether a VM stays offline after its node has failed, with this refusal among the reasons."""
+def is_offline_for(evidence: HealthEvidence, vm: VirtualMachine, code: RefusalCode, lacking: Sequence[Node]) -> bool:
+    """Return whether a VM stays offline after its node has failed, with these nodes' refusal among the reasons."""
+    # A failure only names a VM's first obstacle, and none if the VM or its node is down already.
+    others = {node.id for node in evidence.cluster.nodes.values() if node.is_member} - {vm.owner}
+    if vm.should_run and others <= {node.id for node in lacking}:
+        return True
     result = evidence.losses.get(vm.owner)
     why = result.reasons.get(vm.id) if result else None
     if why is not None and code in why.refusals.codes:
@@ -104,7 +108,7 @@ def _unmet_need_findings(
         return
     lacking_ids = {node.id for nodes in nodes_by_need.values() for node in nodes}
     nodes = [node for node in members if node.id in lacking_ids]
-    offline = [vm for vm in affected_vms if is_offline_for(evidence, vm, code)]
+    offline = [vm for vm in affected_vms if is_offline_for(evidence, vm, code, refusing_nodes_by_vm[vm.id])]
     if offline:
         on_same_node = [vm.id for vm in offline if vm.owner == offline[0].owner]
         stay = plural(len(on_same_node), "stays", "stay")
