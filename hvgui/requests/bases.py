@@ -21,7 +21,7 @@ class JoinedRequest(Request, frozen=True):
 
     @final
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return with_findings(self, cluster, self.own_problems(cluster))
+        return self.lack_of_cluster(cluster) or with_findings(self, cluster, self.own_problems(cluster))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # Findings only warn, and one can take a look at all VMs of a volume.
@@ -62,6 +62,8 @@ class FreeVmRequest(JoinedRequest, frozen=True):
 
 class LinkRequest(JoinedRequest, frozen=True):
     """The base of requests on the link between one node and one network."""
+
+    needs_cluster = True
 
     node: NodeId
     network: NetworkId

@@ -28,6 +28,8 @@ class Question(enum.Enum):
     """What fails together with a site, a rack or a chassis?"""
     SPACE = "space"
     """How full are the volumes?"""
+    START = "start"
+    """Can the VMs of a standalone host start? A cluster isn't asked this."""
 
     @property
     def clause(self) -> str:
@@ -42,7 +44,10 @@ _QUESTION_CLAUSES = {
     Question.STORAGE: "whether the volumes stay online",
     Question.SITE: "whether a site can fail",
     Question.SPACE: "how long the space lasts",
+    Question.START: "whether the VMs can start",
 }
+QUESTIONS_OF_HOST = (Question.START, Question.SPACE)
+QUESTIONS_OF_CLUSTER = tuple(question for question in Question if question is not Question.START)
 
 
 class Topic(enum.Enum):
@@ -416,6 +421,8 @@ class OptionalSetting(enum.Enum):
     INTEGRATION_SERVICES = "integration services"
     CHECKPOINT_TYPE = "checkpoint type"
     AUTOMATIC_ACTIONS = "automatic start and stop actions"
+    START_ACTION = "automatic start action"
+    """Only noted for a standalone host, where it decides whether a VM comes back."""
     VERSION = "configuration version"
     FAILOVER_PERIOD = "failover period"
     MEMORY_LIMITS = "minimum and maximum memory"

@@ -48,6 +48,10 @@ class Aspect(enum.Enum):
     POOL_SPACE = "pool space"
     FINDING = "finding"
     """A finding of Health that endangers a plan."""
+    HOST_MEMORY = "memory for vms that are off"
+    """This and the next two are the verdicts on a standalone host."""
+    HOST_DRIVES = "drives that can fill up"
+    HOST_RESTART = "restart of the host"
 
 
 class Statement(msgspec.Struct, frozen=True, gc=False):

@@ -17,14 +17,14 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.gaps import BadState, Question
+from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.past_readings import Reading
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidationReport
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS
-from hvgui.cluster.rules.knowledge.gaps import doubts
+from hvgui.cluster.rules.knowledge.gaps import doubts, questions_asked
 from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
@@ -307,6 +307,6 @@ def _build_report(
         cluster.collected,
         lacking,
         evidence.node_failure,
-        bool(doubts(cluster, *Question)),
+        bool(doubts(cluster, *questions_asked(cluster))),
         night_card_by_harm(evidence),
     )

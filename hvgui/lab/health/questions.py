@@ -8,10 +8,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGap, Question
+from hvgui.cluster.records.gaps import FactGap
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.health.catalogue import check_of
-from hvgui.cluster.rules.knowledge.gaps import open_gaps
+from hvgui.cluster.rules.knowledge.gaps import open_gaps, questions_asked
 from hvgui.requests.health.report import HealthFinding
 
 _log = logging.getLogger(__name__)
@@ -28,7 +28,7 @@ def with_questions(cluster: Cluster, findings: Iterable[HealthFinding]) -> Itera
             yield finding
         elif check is None:
             _log.error("The finding %s has no entry in the catalogue", finding.key)
-            yield replace(finding, questions=tuple(Question))
+            yield replace(finding, questions=questions_asked(cluster))
         elif check.doubt and not _is_about(finding, doubted.get(check.kinds[0], set())):
             yield finding  # Its VM is off, for example, or its team has a link left.
         else:

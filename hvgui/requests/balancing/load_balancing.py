@@ -43,6 +43,8 @@ class SetLoadWatch(JoinedRequest, frozen=True, tag="set-load-watch"):
     Windows has this since 2016. On earlier releases, it's an extension of hvgui.
     """
 
+    needs_cluster = True
+
     load_watch: LoadWatch
 
     def title(self, cluster: Cluster) -> str:
@@ -151,6 +153,8 @@ def _power_problems(watch: LoadWatch) -> Iterator[Problem]:
 class TipRequest(JoinedRequest, frozen=True):
     """The base of requests on one recommendation."""
 
+    needs_cluster = True
+
     tip: int
 
     def found(self, cluster: Cluster) -> Tip | None:
@@ -220,6 +224,7 @@ class DismissTip(TipRequest, frozen=True, tag="dismiss-tip"):
 class SetAutoBalancer(JoinedRequest, frozen=True, tag="set-auto-balancer"):
     """Set when the cluster moves VMs away from nodes under pressure. Settings that aren't given stay as they are."""
 
+    needs_cluster = True
     title_text = "Change VM load balancing"
 
     mode: BalancerMode | None = None

@@ -20,6 +20,7 @@ from hvgui.cluster.values.names import list_names
 TEMPORARY_CODES = frozenset({"node-busy", "busy"})
 """The problems of a node or VM that is only busy with other tasks."""
 
+NEEDS_CLUSTER = "needs-cluster"
 NOT_READ = "not-read"
 NOT_KNOWN = "not-known"
 NOT_SIMULATED = "not-simulated"
@@ -68,6 +69,11 @@ class Problem(msgspec.Struct, frozen=True):
 def warning(code: str, message: str, remedy: str = "", *, cause: str = "") -> Problem:
     """Return a problem that doesn't refuse the request."""
     return Problem(code, message, remedy, Severity.WARNING, cause)
+
+
+def no_cluster_problem(cluster: Cluster, subject: str = "This") -> Problem:
+    """Return the refusal of something that a standalone host doesn't have. `subject` begins the sentence."""
+    return Problem(NEEDS_CLUSTER, f"{subject} needs a cluster, and {cluster.name} is a standalone host.")
 
 
 def blockers(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:

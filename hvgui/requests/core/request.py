@@ -24,6 +24,7 @@ from hvgui.requests.core.problems import (
     blockers,
     lun_name,
     name_or,
+    no_cluster_problem,
     san_name,
     volume_name,
     why_not_simulated,
@@ -43,6 +44,8 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
     """Its PowerShell, in which names are quoted; or, after `# `, why there is none."""
     acts_over_time: ClassVar[bool] = False
     """Whether its effects unfold over time, although no task or operation carries it out."""
+    needs_cluster: ClassVar[bool] = False
+    """Whether only a failover cluster has it. A standalone host refuses it before any of its own checks runs."""
     on_azure_local: ClassVar[ArcLimit | None] = None
     """How Azure Local limits it for a VM that Azure Arc manages."""
     facts: ClassVar[Facts] = {}
@@ -87,8 +90,20 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
             return problems
         return (*problems, *arc_problems(cluster, vm, self.arc_limit(vm)))
 
+    @classmethod
+    def lack_of_cluster(cls, cluster: Cluster) -> tuple[Problem, ...]:
+        """Return its refusal by a standalone host, if it needs a cluster."""
+        if cls.needs_cluster and cluster.is_standalone:
+            return (no_cluster_problem(cluster),)
+        return ()
+
+    @final
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """Return only the blockers of `check`. Requests whose warnings take long to find have a quicker way."""
+        """Return only the blockers of `check`."""
+        return self.lack_of_cluster(cluster) or self.own_refusals(cluster)
+
+    def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """Return `refusals` where the request exists. Those whose warnings take long to find have a quicker way."""
         return blockers(self.check(cluster))
 
     def why_not_simulated(self, cluster: Cluster) -> Problem | None:

@@ -34,6 +34,7 @@ _TITLES = {
 class AddAffinityRule(JoinedRequest, frozen=True, tag="add-affinity-rule"):
     """Keep VMs, and the coordinators of volumes, together or apart: on nodes, or in sites or racks."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.AFFINITY_RULES: ()}
 
     name: str
@@ -78,6 +79,7 @@ class AddAffinityRule(JoinedRequest, frozen=True, tag="add-affinity-rule"):
 class SetAffinityRule(JoinedRequest, frozen=True, tag="set-affinity-rule"):
     """Change an affinity rule, or turn it on or off. What isn't given stays as it is."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.AFFINITY_RULES: ("no-such-rule",)}
 
     name: str
@@ -133,6 +135,7 @@ class SetAffinityRule(JoinedRequest, frozen=True, tag="set-affinity-rule"):
 class RemoveAffinityRule(JoinedRequest, frozen=True, tag="remove-affinity-rule"):
     """Remove a rule; its VMs stay where they are."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.AFFINITY_RULES: ("no-such-rule",)}
 
     name: str
@@ -154,6 +157,8 @@ class RemoveAffinityRule(JoinedRequest, frozen=True, tag="remove-affinity-rule")
 
 class SetAntiAffinity(JoinedRequest, frozen=True, tag="set-anti-affinity"):
     """Set whether VMs with the same anti-affinity class are always kept apart, or only if possible."""
+
+    needs_cluster = True
 
     enforced: bool
 

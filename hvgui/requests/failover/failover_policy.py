@@ -71,6 +71,8 @@ LONGEST_SECONDS = 86_400.0
 class _PolicyRequest(JoinedRequest, frozen=True):
     """The base of requests on the policy of one clustered VM."""
 
+    needs_cluster = True
+
     vm: VmId
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -265,6 +267,7 @@ class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
 class SetGroupSet(JoinedRequest, frozen=True, tag="set-group-set"):
     """Create a set of VMs that starts after other sets. An existing set with the same name is replaced."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.GROUP_SETS: ("no-such-set",)}
 
     name: str
@@ -385,6 +388,7 @@ def _leave_set_command(cluster: Cluster, group_set: GroupSet, vm: VmId) -> str:
 class RemoveGroupSet(JoinedRequest, frozen=True, tag="remove-group-set"):
     """Remove a group set. Only their priority then determines when its VMs start."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.GROUP_SETS: ("no-such-set",)}
 
     name: str

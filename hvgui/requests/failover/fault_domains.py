@@ -32,6 +32,8 @@ def _unsupported_comment(cluster: Cluster) -> str:
 class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
     """Set the site, rack and chassis of a node."""
 
+    needs_cluster = True
+
     site: str = ""
     rack: str = ""
     chassis: str = ""
@@ -97,6 +99,8 @@ def _rack_problems(others: Sequence[Node | San], site: str, rack: str) -> tuple[
 class SetSanFaultDomain(SanRequest, frozen=True, tag="set-san-fault-domain"):
     """Set the site and rack that a storage system fails with."""
 
+    needs_cluster = True
+
     site: str = ""
     """Empty: it is outside of all sites or mirrored between them, and survives the loss of each."""
     rack: str = ""
@@ -117,6 +121,8 @@ class SetSanFaultDomain(SanRequest, frozen=True, tag="set-san-fault-domain"):
 
 class SetPreferredSite(JoinedRequest, frozen=True, tag="set-preferred-site"):
     """Set which site continues when a cluster is split in half, and where VMs start first after a failure."""
+
+    needs_cluster = True
 
     site: str = ""
     """Empty: none is preferred."""
@@ -147,6 +153,8 @@ class SetPreferredSite(JoinedRequest, frozen=True, tag="set-preferred-site"):
 
 class PlaceRequest(JoinedRequest, frozen=True):
     """The base of the requests on one site, rack or chassis. One of the names is enough."""
+
+    needs_cluster = True
 
     site: str = ""
     rack: str = ""

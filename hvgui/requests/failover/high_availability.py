@@ -24,6 +24,7 @@ from hvgui.requests.core.request import node_name, vm_name
 class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available"):
     """Give a VM whose disks are on shared storage a role in the cluster. It keeps running."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.VM_DISKS: (), Topic.VM_FOLDERS: (), Topic.DVD_DRIVES: (), Topic.VM_DEVICES: ()}
     title_text = "Make {vm} highly available"
 

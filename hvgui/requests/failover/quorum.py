@@ -66,6 +66,7 @@ _ACCOUNT = re.compile(r"[a-z0-9]{3,24}")
 class SetQuorum(JoinedRequest, frozen=True, tag="set-quorum"):
     """Configure the quorum settings of the cluster: the quorum model and its witness."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.NETWORKS: (), Topic.NETWORK_STATES: ()}
 
     quorum_model: QuorumModel
@@ -204,6 +205,8 @@ class SetQuorum(JoinedRequest, frozen=True, tag="set-quorum"):
 class SetHeartbeat(JoinedRequest, frozen=True, tag="set-heartbeat"):
     """Set how often nodes send heartbeats, and how many may be missed."""
 
+    needs_cluster = True
+
     heartbeat: HeartbeatSettings
     entered: tuple[str, ...] = ()
     """The keys of the values that were given: see `core/entered.py`."""
@@ -267,6 +270,7 @@ def _heartbeat_properties(cluster: Cluster, heartbeat: HeartbeatSettings) -> dic
 class SetNodeVote(NodeRequest, frozen=True, tag="set-node-vote"):
     """Remove the quorum vote of a node, or restore it. Nodes of a recovery site often have none."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.VOTES: ("same-vote",)}
 
     votes: bool = False
@@ -310,6 +314,7 @@ class ForceQuorum(NodeRequest, frozen=True, tag="force-quorum"):
     It forms the cluster together with the nodes that it can communicate with.
     """
 
+    needs_cluster = True
     title_text = "Force {node} to start without quorum"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
@@ -338,6 +343,7 @@ class ForceQuorum(NodeRequest, frozen=True, tag="force-quorum"):
 class FailWitnessShare(JoinedRequest, frozen=True, tag="fail-witness-share"):
     """Simulate failure of the file share witness or the cloud witness."""
 
+    needs_cluster = True
     title_text = "Simulate failure of the file share witness"
 
     def title(self, cluster: Cluster) -> str:
@@ -365,6 +371,7 @@ class FailWitnessShare(JoinedRequest, frozen=True, tag="fail-witness-share"):
 class RestoreWitnessShare(JoinedRequest, frozen=True, tag="restore-witness-share"):
     """Restore the file share witness or the cloud witness."""
 
+    needs_cluster = True
     title_text = "Restore the file share witness"
 
     def title(self, cluster: Cluster) -> str:

@@ -50,6 +50,7 @@ def _unsupported_comment(cluster: Cluster) -> str:
 class SetResiliency(JoinedRequest, frozen=True, tag="set-resiliency"):
     """Set how long VMs stay with an isolated node, and when a node is quarantined."""
 
+    needs_cluster = True
     title_text = "Set compute resiliency"
 
     resiliency: ResiliencySettings
@@ -100,6 +101,7 @@ def period_problems(resiliency_seconds: float, storage_pause_seconds: float) -> 
 class SetVmResiliency(JoinedRequest, frozen=True, tag="set-vm-resiliency"):
     """Set how long a VM stays with an isolated node, and how long it stays paused without its storage."""
 
+    needs_cluster = True
     title_text = "Set the resiliency of {vm}"
 
     vm: VmId
@@ -140,6 +142,7 @@ class SetVmResiliency(JoinedRequest, frozen=True, tag="set-vm-resiliency"):
 class ClearQuarantine(NodeRequest, frozen=True, tag="clear-quarantine"):
     """Let a quarantined node join before its time."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = dict.fromkeys(NODE_STATE, ("not-quarantined",))
     title_text = "Clear the quarantine of {node}"
 

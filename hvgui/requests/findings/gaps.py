@@ -12,7 +12,7 @@ from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.earlier_records import PARTS_OF_NODE_CONDITION
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
-from hvgui.cluster.rules.knowledge.gaps import QUESTIONS, gap_clause, gap_remedy, open_part
+from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy, open_part, questions_needing
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.parts import (
@@ -91,13 +91,13 @@ def gap_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
         key_of("not-read", _KEYS.get(gap.topic, gap.topic.value)),
         {Topic.NODE: CRITICAL, Topic.DETAILS: INFO}.get(gap.topic, WARNING),
         _title(gap, clause),
-        _consequence(gap),
+        _consequence(cluster, gap),
         objects or (of_cluster(cluster),),
         HealthFix(gap_remedy(cluster, gap)),
         {Topic.NODE: Urgency.NOW, Topic.UNMATCHED_TPMS: Urgency.ON_FAILURE}.get(gap.topic, Urgency.SOMEDAY),
         details=(*gap.notes, *more),
         is_gap=True,
-        questions=QUESTIONS[gap.topic],
+        questions=questions_needing(cluster, gap.topic),
     )
 
 
@@ -108,15 +108,17 @@ def _title(gap: FactGap, clause: str) -> str:
     return capitalized(clause)
 
 
-def _consequence(gap: FactGap) -> str:
+def _consequence(cluster: Cluster, gap: FactGap) -> str:
     if gap.topic is Topic.NODE:
         known = "Hardware and VMs there are assumed"
         if gap.cause is GapCause.UNANSWERED:
             known = "VMs there are shown as they were last read"
+        if cluster.is_standalone:
+            return f"{known}, so hvgui can't confirm that any VM can start."
         return f"{known}, so hvgui can't confirm that any node can fail."
     if gap.topic in _CONSEQUENCES:
         return _CONSEQUENCES[gap.topic]
-    if unknown := [question.clause for question in QUESTIONS[gap.topic]]:
+    if unknown := [question.clause for question in questions_needing(cluster, gap.topic)]:
         return f"hvgui can't tell {list_names(unknown[:2], word='or')}."
     return "Health can't find what may be wrong with them."
 

@@ -16,6 +16,7 @@ _MAX_SECONDS = 86_400.0
 class EnterMigrationTime(JoinedRequest, frozen=True, tag="enter-migration-time"):
     """Enter how long an earlier live migration of a VM took alone. The times of all others follow it."""
 
+    needs_cluster = True
     title_text = "Enter the time of a live migration of {vm}"
     cmdlet = "# This only corrects what the lab knows about the cluster."
 

@@ -35,6 +35,7 @@ from hvgui.requests.core.request import vm_name
 class LiveMigrate(JoinedRequest, frozen=True, tag="live-migrate"):
     """Live migrate a running VM to another node. It keeps running."""
 
+    needs_cluster = True
     title_text = "Live migrate {vm} to {to}"
 
     vm: VmId

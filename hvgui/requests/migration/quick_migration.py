@@ -55,6 +55,7 @@ _SHUT_DOWN = 2
 class QuickMigrate(JoinedRequest, frozen=True, tag="quick-migrate"):
     """Quick migrate a VM: save its state, move it to another node, and restore it there."""
 
+    needs_cluster = True
     title_text = "Quick migrate {vm} to {to}"
 
     vm: VmId
@@ -95,6 +96,8 @@ class QuickMigrate(JoinedRequest, frozen=True, tag="quick-migrate"):
 
 class MoveVm(JoinedRequest, frozen=True, tag="move"):
     """Move a VM to another node offline. A running VM is shut down first and started there."""
+
+    needs_cluster = True
 
     vm: VmId
     to: NodeId

@@ -25,6 +25,7 @@ _OPTIONS = {Transport.TCP_IP: "TCPIP", Transport.COMPRESSION: "Compression", Tra
 class SetMigrationSettings(JoinedRequest, frozen=True, tag="set-migration"):
     """Set how the cluster migrates VMs. Settings that aren't given stay as they are."""
 
+    needs_cluster = True
     title_text: ClassVar[str] = "Change the migration settings"
 
     transport: Transport | None = None

@@ -41,6 +41,7 @@ _MAX_NAMED = 6
 class SetNetworkRole(JoinedRequest, frozen=True, tag="set-network-role"):
     """Set which traffic a cluster network allows."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.NETWORKS: ("so-already",)}
 
     network: NetworkId
@@ -138,12 +139,12 @@ class CutLink(LinkRequest, frozen=True, tag="cut-link"):
             return (Problem("cut-already", f"{capitalized(self.place(cluster))} is already down."),)
         return (*self._isolation(cluster).warnings(), *self._vm_warnings(cluster))
 
-    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+    def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # While it's up, `check` only finds warnings, so the slow search for them is skipped.
         link = cluster.links.get((self.node, self.network))
         if link is not None and link.up:
             return ()
-        return super().refusals(cluster)
+        return super().own_refusals(cluster)
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return self._isolation(cluster).effects()
@@ -214,6 +215,7 @@ class PartitionNetwork(JoinedRequest, frozen=True, tag="partition-network"):
     """Partition a network: nodes can only communicate within their group. Nodes that aren't in any group form another
     one."""
 
+    needs_cluster = True
     acts_over_time = True
 
     groups: tuple[tuple[NodeId, ...], ...]
@@ -273,6 +275,8 @@ class PartitionNetwork(JoinedRequest, frozen=True, tag="partition-network"):
 class HealNetwork(JoinedRequest, frozen=True, tag="heal-network"):
     """Restore a partitioned network."""
 
+    needs_cluster = True
+
     network: NetworkId | None = None
     """None: every network that carries cluster traffic."""
 
@@ -294,6 +298,7 @@ class HealNetwork(JoinedRequest, frozen=True, tag="heal-network"):
 class SetHeartbeatLoss(JoinedRequest, frozen=True, tag="set-heartbeat-loss"):
     """Set the share of heartbeats that are lost on a network, or on the link of one node to it."""
 
+    needs_cluster = True
     acts_over_time = True
 
     network: NetworkId

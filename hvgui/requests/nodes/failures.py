@@ -79,6 +79,7 @@ class PowerOnNode(NodeRequest, frozen=True, tag="power-on-node"):
 class HangClusterService(NodeRequest, frozen=True, tag="hang-cluster-service"):
     """Simulate a Cluster service that stops responding. The node and its VMs keep running."""
 
+    needs_cluster = True
     acts_over_time = True
     title_text = "Simulate an unresponsive Cluster service on {node}"
     cmdlet = "# No cmdlet lets the Cluster service on {node} hang."
@@ -99,6 +100,7 @@ class HangClusterService(NodeRequest, frozen=True, tag="hang-cluster-service"):
 class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service"):
     """Simulate a crash of the Cluster service of a node. It restarts automatically after a minute."""
 
+    needs_cluster = True
     acts_over_time = True
     title_text = "Simulate a crash of the Cluster service on {node}"
     cmdlet = "# On {node}, run Stop-Process -Name clussvc -Force."
@@ -261,6 +263,7 @@ WORDS: dict[Misconfiguration, _MisconfigurationTexts] = {
 class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):
     """Simulate a misconfiguration of a node, such as a firewall that blocks the cluster."""
 
+    needs_cluster = True
     acts_over_time = True
 
     wrong: Misconfiguration
@@ -302,6 +305,8 @@ class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):
 
 class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
     """Correct a misconfiguration of a node."""
+
+    needs_cluster = True
 
     wrong: Misconfiguration
 

@@ -98,6 +98,8 @@ _RUNNING_MIGRATIONS = (
 class PatchNodes(JoinedRequest, frozen=True, tag="patch-nodes"):
     """Drain, update, restart and resume one node after the other, or several at once."""
 
+    needs_cluster = True
+
     nodes: tuple[NodeId, ...] = ()
     """In this order; empty: every node that is up, in the order of their numbers."""
     restarts: bool = True
@@ -501,6 +503,8 @@ def _wait_for_repair(node: str) -> str:
 class CancelMaintenance(JoinedRequest, frozen=True, tag="cancel-maintenance"):
     """Cancel a maintenance plan. Its present nodes are resumed after their restart, and the others stay as they are."""
 
+    needs_cluster = True
+
     def title(self, cluster: Cluster) -> str:
         return f"Cancel maintenance of {cluster.name}"
 
@@ -550,7 +554,7 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
             warning("mixed-mode", text, "Finish within four weeks."),
         )
 
-    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+    def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # Quicker than `check`, which looks at every VM.
         return blockers(self._quick_problems(cluster))
 
@@ -636,6 +640,7 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
 class UpdateFunctionalLevel(JoinedRequest, frozen=True, tag="update-functional-level"):
     """Update the functional level of a cluster whose nodes all have the next release. This can't be undone."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.NODE_WINDOWS: (), Topic.NODE_STATES: ()}
     title_text = "Update the cluster functional level"
 

@@ -47,6 +47,7 @@ _FORCE = "or force the cluster to start"
 class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
     """Stop the Cluster service of a node. Its clustered VMs move to other nodes first, and the rest is stopped."""
 
+    needs_cluster = True
     title_text = "Stop the Cluster service on {node}"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
@@ -119,6 +120,7 @@ def _leaving_problems(cluster: Cluster, request: NodeRequest, *, powers_off: boo
 class StartClusterService(NodeRequest, frozen=True, tag="start-cluster-service"):
     """Start the Cluster service of a node, which then joins the cluster."""
 
+    needs_cluster = True
     title_text = "Start the Cluster service on {node}"
     cmdlet = "Start-ClusterNode"
 
@@ -142,6 +144,7 @@ class StartClusterService(NodeRequest, frozen=True, tag="start-cluster-service")
 class EvictNode(NodeRequest, frozen=True, tag="evict-node"):
     """Evict a node from the cluster."""
 
+    needs_cluster = True
     title_text = "Evict {node}"
     cmdlet = "Remove-ClusterNode -Force"
 
@@ -191,6 +194,8 @@ class EvictNode(NodeRequest, frozen=True, tag="evict-node"):
 
 class AddNode(NodeRequest, frozen=True, tag="add-node"):
     """Add a server to the cluster as a node. It may have been evicted before."""
+
+    needs_cluster = True
 
     def title(self, cluster: Cluster) -> str:
         return f"Add {node_name(cluster, self.node)} to {cluster.name}"

@@ -47,6 +47,8 @@ VMS_LEAVE = VM_RESOURCES + " | ForEach-Object { Move-ClusterVirtualMachineRole -
 class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
     """Pause a node and live migrate its clustered VMs to other nodes. Before 2012, this is an extension of hvgui."""
 
+    needs_cluster = True
+
     def title(self, cluster: Cluster) -> str:
         note = "" if cluster.profile.features.drain else " (not available in Windows Server 2008 R2)"
         return f"Drain {node_name(cluster, self.node)}{note}"
@@ -136,6 +138,7 @@ def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
 class PauseNode(NodeRequest, frozen=True, tag="pause-node"):
     """Pause a node: it keeps its VMs and doesn't accept others."""
 
+    needs_cluster = True
     facts = NODE_STATE
     title_text = "Pause {node}"
     cmdlet = "Suspend-ClusterNode"
@@ -152,6 +155,7 @@ class PauseNode(NodeRequest, frozen=True, tag="pause-node"):
 class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
     """Resume a paused node, so that it can host additional VMs."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = dict.fromkeys(NODE_STATE, ("not-paused",))
     title_text = "Resume {node}"
     cmdlet = "Resume-ClusterNode"

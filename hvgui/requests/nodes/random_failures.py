@@ -16,6 +16,7 @@ _LONGEST_SECONDS = 7 * 86_400.0
 class StartChaos(JoinedRequest, frozen=True, tag="start-chaos"):
     """Start random failures, a number of them per hour on average. Each one is repaired after a while."""
 
+    needs_cluster = True
     acts_over_time = True
     cmdlet = "# No cmdlet starts random failures."
 
@@ -49,6 +50,7 @@ class StartChaos(JoinedRequest, frozen=True, tag="start-chaos"):
 class StopChaos(JoinedRequest, frozen=True, tag="stop-chaos"):
     """Stop random failures. Those that are active end at their planned time."""
 
+    needs_cluster = True
     cmdlet = "# A real cluster has no random failures to stop."
 
     def title(self, cluster: Cluster) -> str:

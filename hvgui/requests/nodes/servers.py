@@ -65,6 +65,8 @@ class NewServer(JoinedRequest, frozen=True, tag="new-server"):
     Anything that isn't specified is copied from the node `like`: hardware, Windows, links and paths.
     """
 
+    needs_cluster = True
+
     name: str
     memory_bytes: int = 0
     """0: the same as the node `like`."""
@@ -393,6 +395,7 @@ def _address(text: str) -> ipaddress.IPv4Address | None:
 class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
     """Remove a server that isn't in the cluster from the lab, with its links and paths."""
 
+    needs_cluster = True
     title_text = "Remove the server {node} from the lab"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:

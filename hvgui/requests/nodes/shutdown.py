@@ -80,6 +80,8 @@ class ShutDownCluster(JoinedRequest, frozen=True, tag="shut-down-cluster"):
     """Stop all VMs where they are, stop the Cluster service on all nodes, and shut the servers down. The VMs start
     again with the cluster."""
 
+    needs_cluster = True
+
     stop_action: StopAction = StopAction.SAVE
     """What happens to the clustered VMs. The others stop according to their own settings."""
     power_off: bool = True
@@ -97,7 +99,7 @@ class ShutDownCluster(JoinedRequest, frozen=True, tag="shut-down-cluster"):
         stops = [(vm, self.stop_action if vm.highly_available else vm.automatic.stop) for vm in self.concerned(cluster)]
         return (warning("vms-stop", text), *stop_warnings(cluster, stops))
 
-    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+    def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # Quicker than `check`, which looks at every VM.
         if cluster.maintenance.state is PlanState.RUNNING:
             text = f"Can't shut down {cluster.name} while maintenance is in progress."
@@ -147,6 +149,8 @@ class ShutDownCluster(JoinedRequest, frozen=True, tag="shut-down-cluster"):
 
 class StartCluster(JoinedRequest, frozen=True, tag="start-cluster"):
     """Power on all nodes that are off, and start the Cluster service where it's stopped."""
+
+    needs_cluster = True
 
     def title(self, cluster: Cluster) -> str:
         return f"Start {cluster.name}"

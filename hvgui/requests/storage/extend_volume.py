@@ -259,6 +259,8 @@ class ExtendVolume(VolumeRequest, frozen=True, tag="extend-volume"):
 class ExtendLun(LunRequest, frozen=True, tag="extend-lun"):
     """Extend a LUN and the volume on it. A guest sees more unallocated space on a pass-through disk."""
 
+    needs_cluster = True
+
     size_bytes: int
     """What it has afterward."""
 

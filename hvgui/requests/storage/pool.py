@@ -110,6 +110,8 @@ def uses_reserve(usable_bytes: int) -> Problem:
 class PoolRequest(JoinedRequest, frozen=True):
     """The base of requests that need a pool."""
 
+    needs_cluster = True
+
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if not cluster.pool.exists:
             return (Problem("no-pool", f"{cluster.name} doesn't use Storage Spaces Direct."),)

@@ -58,12 +58,12 @@ class FailSan(SanRequest, frozen=True, tag="fail-san"):
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return losing_storage(cluster, vms_on_san(cluster, self.san), replace(cluster.sans[self.san], up=False))
 
-    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+    def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # While it's up, `check` only finds warnings, so the slow search for them is skipped.
         san = cluster.sans.get(self.san)
         if san is not None and san.up and not san.is_pool:
             return ()
-        return super().refusals(cluster)
+        return super().own_refusals(cluster)
 
 
 class RestoreSan(SanRequest, frozen=True, tag="restore-san"):
@@ -111,12 +111,12 @@ class FailLun(LunRequest, frozen=True, tag="fail-lun"):
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return losing_storage(cluster, vms_above(cluster, self.lun), replace(cluster.luns[self.lun], up=False))
 
-    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+    def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # While it's up, `check` only finds warnings, so the slow search for them is skipped.
         lun = cluster.luns.get(self.lun)
         if lun is not None and lun.up and not cluster.pool.is_san(lun.san):
             return ()
-        return super().refusals(cluster)
+        return super().own_refusals(cluster)
 
 
 class RestoreLun(LunRequest, frozen=True, tag="restore-lun"):
@@ -133,6 +133,8 @@ class RestoreLun(LunRequest, frozen=True, tag="restore-lun"):
 
 class PathRequest(JoinedRequest, frozen=True):
     """The base of requests on the path between one node and one SAN."""
+
+    needs_cluster = True
 
     node: NodeId
     san: SanId
@@ -231,6 +233,8 @@ class SetSanLatency(SanRequest, frozen=True, tag="set-san-latency"):
 class SetSanNetwork(SanRequest, frozen=True, tag="set-san-network"):
     """Set the network over which the nodes access an iSCSI target: a cluster network, or a separate one."""
 
+    needs_cluster = True
+
     network: NetworkId | None = None
     """None: a network that carries nothing else."""
 
@@ -254,6 +258,8 @@ class SetSanNetwork(SanRequest, frozen=True, tag="set-san-network"):
 class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
     """Set whether a storage system supports SCSI-3 persistent reservations, which a cluster needs."""
 
+    needs_cluster = True
+
     supported: bool
 
     def title(self, cluster: Cluster) -> str:
@@ -272,6 +278,8 @@ class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
 
 class PresentLun(LunRequest, frozen=True, tag="present-lun"):
     """Set the nodes to which a storage system presents a LUN (LUN masking)."""
+
+    needs_cluster = True
 
     nodes: tuple[NodeId, ...] | None = None
     """None: all nodes, including future ones."""

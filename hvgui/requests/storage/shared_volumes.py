@@ -55,6 +55,7 @@ _SAVABLE = (VmState.RUNNING, VmState.PAUSED)
 class EnableSharedVolumes(JoinedRequest, frozen=True, tag="enable-csv"):
     """Enable Cluster Shared Volumes on a cluster of Windows Server 2008 R2. This can't be undone."""
 
+    needs_cluster = True
     title_text = "Enable Cluster Shared Volumes"
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -71,6 +72,7 @@ class EnableSharedVolumes(JoinedRequest, frozen=True, tag="enable-csv"):
 class AddSharedVolume(LunRequest, frozen=True, tag="add-csv"):
     """Add a LUN of the available storage to Cluster Shared Volumes."""
 
+    needs_cluster = True
     title_text = "Add {lun} to Cluster Shared Volumes"
 
     def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
@@ -105,6 +107,8 @@ def _presentation_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
 class AddFileShare(LunRequest, frozen=True, tag="add-file-share"):
     """Share a LUN of the available storage as an SMB 3 share of a Scale-Out File Server, so that VMs can be stored on
     it."""
+
+    needs_cluster = True
 
     server: str = "SOFS1"
     share: str = ""
@@ -177,6 +181,7 @@ class VolumeRequest(JoinedRequest, frozen=True):
 class RemoveSharedVolume(VolumeRequest, frozen=True, tag="remove-csv"):
     """Remove a Cluster Shared Volume or an SMB 3 share. Its LUN becomes available storage again."""
 
+    needs_cluster = True
     needs_csv = False
     cmdlet = "Remove-ClusterSharedVolume"
 
@@ -209,6 +214,7 @@ class RemoveSharedVolume(VolumeRequest, frozen=True, tag="remove-csv"):
 class MoveLun(LunRequest, frozen=True, tag="move-lun"):
     """Move a LUN that isn't a Cluster Shared Volume to another owner. Available storage moves as a whole."""
 
+    needs_cluster = True
     title_text = "Move {lun} to {to}"
 
     to: NodeId
@@ -289,6 +295,7 @@ class CreateLun(JoinedRequest, frozen=True, tag="create-lun"):
     """Create a LUN on a SAN and present it to every node as available storage. On a real cluster, the SAN's own tools
     do this."""
 
+    needs_cluster = True
     cmdlet = "# Create the LUN {name} with {size} on {san}. Then run: {command}"
 
     san: SanId
@@ -341,6 +348,7 @@ def users_of(cluster: Cluster, volume: VolumeId) -> tuple[VmId, ...]:
 class MoveCoordinator(VolumeRequest, frozen=True, tag="move-coordinator"):
     """Move the coordinator of a volume to another node. Reads and writes wait for a moment."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {**NODE_STATE, Topic.VOLUME_STATES: (), Topic.VOLUMES: ("same-node",)}
     title_text = "Move the coordinator of {volume} to {to}"
 
@@ -376,6 +384,7 @@ class TurnOnRedirectedAccess(VolumeRequest, frozen=True, tag="turn-on-redirected
     """Turn on redirected access: all nodes access the volume through its coordinator, as backups and defragmentation
     require."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.VOLUME_STATES: (), Topic.NETWORKS: (), Topic.NETWORK_STATES: ()}
     title_text = "Turn on redirected access for {volume}"
     cmdlet = "Suspend-ClusterResource -RedirectedAccess -Force"
@@ -396,6 +405,7 @@ class TurnOnRedirectedAccess(VolumeRequest, frozen=True, tag="turn-on-redirected
 class TurnOffRedirectedAccess(VolumeRequest, frozen=True, tag="turn-off-redirected-access"):
     """Turn off redirected access, so that nodes access the volume directly again."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.VOLUME_STATES: ("off-already",)}
     title_text = "Turn off redirected access for {volume}"
     cmdlet = "Resume-ClusterResource"
@@ -409,6 +419,8 @@ class TurnOffRedirectedAccess(VolumeRequest, frozen=True, tag="turn-off-redirect
 
 class LeaveRequest(VolumeRequest, frozen=True):
     """The base of requests that make a volume unavailable. Its VMs are saved first."""
+
+    needs_cluster = True
 
     def volume_problems(self, cluster: Cluster, volume: Volume) -> tuple[Problem, ...]:
         if volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE):
@@ -478,6 +490,7 @@ class TurnOnMaintenance(LeaveRequest, frozen=True, tag="turn-on-maintenance"):
 class TurnOffMaintenance(VolumeRequest, frozen=True, tag="turn-off-maintenance"):
     """Turn off maintenance mode for a volume. VMs stay saved until you start them."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.VOLUME_STATES: ("not-in-maintenance",)}
     title_text = "Turn off exclusive access for {volume}"
     cmdlet = "Resume-ClusterResource"
@@ -498,6 +511,7 @@ class TakeVolumeOffline(LeaveRequest, frozen=True, tag="take-volume-offline"):
 class BringVolumeOnline(VolumeRequest, frozen=True, tag="bring-volume-online"):
     """Bring a volume online."""
 
+    needs_cluster = True
     facts: ClassVar[Facts] = {Topic.VOLUME_STATES: ("online-already",)}
     title_text = "Bring {volume} online"
     cmdlet = "Start-ClusterResource"

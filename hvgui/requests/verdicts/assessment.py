@@ -11,14 +11,21 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import GapCause, Question
+from hvgui.cluster.records.gaps import GapCause
 from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement, most_serious_first
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import FailureVerdict
 from hvgui.cluster.rules.knowledge.facts import explained_source, vms_by_source
-from hvgui.cluster.rules.knowledge.gaps import QUESTIONS, doubts, gap_clause, gap_phrase, open_gaps
+from hvgui.cluster.rules.knowledge.gaps import (
+    doubts,
+    gap_clause,
+    gap_phrase,
+    open_gaps,
+    questions_asked,
+    questions_needing,
+)
 from hvgui.cluster.rules.knowledge.volume_facts import has_estimated_use
 from hvgui.cluster.rules.quorum import (
     has_witness_without_site,
@@ -29,6 +36,7 @@ from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.usual_peak import has_real_loads, without_week
 from hvgui.requests.verdicts.failure_text import node_statement, place_statement, state_each_node
 from hvgui.requests.verdicts.failures import MAX_PLACED_FOR_PRICE, FailureVerdicts
+from hvgui.requests.verdicts.host_statements import host_verdicts
 from hvgui.requests.verdicts.network_statements import network_statements, without_network
 from hvgui.requests.verdicts.node_statements import CpuShares, node_statements, quorum_statement, usual_cpu_shares
 from hvgui.requests.verdicts.pool_statements import pool_failures, pool_statements
@@ -58,12 +66,13 @@ def assess(
 
     Without `cpu_shares`, the guests have their average load. With `failures`, it also checks what the loss of a node
     or a site would do, which needs all VMs and more time. A caller that already has the cluster's `verdicts`, or those
-    on each of its nodes (`of_nodes`), can pass them to save that time.
+    on each of its nodes (`of_nodes`), can pass them to save that time. A standalone host gets its own
+    verdicts in their place, and no `node_failure`.
     """
     shares = usual_cpu_shares(cluster) if cpu_shares is None else cpu_shares
     members = (node for node in cluster.nodes.values() if node.is_member)
     statements = [
-        quorum_statement(cluster),
+        *(() if cluster.is_standalone else (quorum_statement(cluster),)),
         *(statement for node in members for statement in node_statements(cluster, node, shares)),
         *unavailable_vms(cluster),
         *broken_rules(cluster),
@@ -73,8 +82,12 @@ def assess(
     ]
     load_assumption = OF_AVERAGE_LOAD if cpu_shares is None else "guests keep their current load"
     assumed = [load_assumption, *_assumed(cluster)]
-    unasked = (gap for gap in open_gaps(cluster) if gap.cause is GapCause.NOT_ASKED and QUESTIONS[gap.topic])
-    not_checked = [*_NEVER_CHECKED, *dict.fromkeys(gap_phrase(cluster, gap) for gap in unasked)]
+    unasked = (gap for gap in open_gaps(cluster) if gap.cause is GapCause.NOT_ASKED)
+    phrases = (gap_phrase(cluster, gap) for gap in unasked if questions_needing(cluster, gap.topic))
+    not_checked = [*_NEVER_CHECKED, *dict.fromkeys(phrases)]
+    if cluster.is_standalone:
+        statements += host_verdicts(cluster) if failures else ()
+        return Assessment(most_serious_first(statements), assumed=tuple(assumed), not_checked=tuple(not_checked))
     if failures:
         statements += pool_failures(cluster)
         assumed += _assumed_for_failures(cluster)
@@ -114,7 +127,7 @@ def with_verdicts(
 
 def _assumed(cluster: Cluster) -> Iterator[str]:
     """Return the assumptions made in place of facts that the lab doesn't have."""
-    if clauses := [gap_clause(cluster, gap) for gap in doubts(cluster, *Question)]:
+    if clauses := [gap_clause(cluster, gap) for gap in doubts(cluster, *questions_asked(cluster))]:
         yield f"the values shown are right, although {', and '.join(clauses)}"
     if has_estimated_use(cluster):
         yield "disks are half full if the imported table doesn't specify their used space"
@@ -166,7 +179,7 @@ def worsened(
 
 def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bool) -> Assessment:
     """Return what `worsened` does, for a caller that already has `now`, the assessment of `after`."""
-    if failures and now.n_minus_1 == "unknown":
+    if failures and now.n_minus_1 == "unknown" and not after.is_standalone:
         now = replace(now, not_checked=(*now.not_checked, "N-1 capacity, which is unknown"))
     foreseen = [statement for statement in now.troubles if statement.forecast]
     if not foreseen:

@@ -114,7 +114,16 @@ def node_state_statement(cluster: Cluster, node: Node) -> Statement | None:
         return _state_statement(node, Rating.IN_PROGRESS, predicate, "node-paused", _TAKES_NO_VMS, WAIT_FOR_OPERATION)
     if node.saves_power:
         return None
+    if cluster.is_standalone and not node.is_up:
+        return _stopped_host_statement(node)
     return _node_trouble(node)
+
+
+def _stopped_host_statement(host: Node) -> Statement:
+    consequence = "None of its VMs can run."
+    if host.has_power:
+        return _state_statement(host, Rating.WARNING, "isn't up yet", "node-not-up", consequence, WAIT_FOR_OPERATION)
+    return _state_statement(host, Rating.BAD, "is down", "node-not-up", consequence, f"Power on {host.name}.")
 
 
 def _node_trouble(node: Node) -> Statement | None:

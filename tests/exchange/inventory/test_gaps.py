@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from collected_inventories import GIB, Json, cluster_of, collected_by, sound_inventory
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import FactGaps, GapCause, Question, Topic
+from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, FactGaps, GapCause, Question, Topic
 from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE
@@ -31,7 +31,7 @@ from hvgui.requests.vms.corrections import CorrectVmSize
 from hvgui.requests.vms.lifecycle import StartVm
 from less_knowledge import FAILURES, OMISSIONS, with_less_knowledge
 
-FAILOVER, DRAIN, QUORUM, STORAGE, SITE, SPACE = Question
+FAILOVER, DRAIN, QUORUM, STORAGE, SITE, SPACE = QUESTIONS_OF_CLUSTER
 CUTS = dict(with_less_knowledge(sound_inventory()))
 OF_QUESTION = {
     QUORUM: ("Get-ClusterQuorum", "state of the witness", "path of the witness share", "without the quorum"),
@@ -108,7 +108,7 @@ def test_less_knowledge_leaves_the_right_question_unanswered(cut: str, tmp_path:
 
 @pytest.mark.parametrize("where", ["Get-Something", "HV1: something", "HV9", "property Something", ""])
 def test_unknown_query_leaves_every_question_unanswered(where: str, tmp_path: Path) -> None:
-    assert unanswered(cluster_of(failing(where), tmp_path)) == list(Question)
+    assert unanswered(cluster_of(failing(where), tmp_path)) == list(QUESTIONS_OF_CLUSTER)
 
 
 @pytest.mark.parametrize(

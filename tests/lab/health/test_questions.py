@@ -10,7 +10,7 @@ from collected_inventories import Json, cluster_of
 from dormant_conditions import OF_POOL, setting
 from fault_product import BAD_VALUES, OBSTACLES, Case, imported, spoiled
 from hvgui import Lab
-from hvgui.cluster.records.gaps import BadState, Question
+from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, BadState, Question
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS, check_of
@@ -43,7 +43,7 @@ def test_finding_without_a_check_is_an_error(monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setattr("hvgui.lab.health.questions._log.error", lambda _, key: errors.append(key))
     new = HealthFinding("new:a", HealthSeverity.INFO, "", "", (), HealthFix(""))
     (finding,) = with_questions(imported(spoiled()), [new])
-    assert (errors, finding.questions) == (["new:a"], tuple(Question))
+    assert (errors, finding.questions) == (["new:a"], QUESTIONS_OF_CLUSTER)
 
 
 @pytest.mark.thorough

@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, Question
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.gaps import doubts
@@ -88,7 +88,7 @@ def test_states_come_first_and_no_verdict_before_the_last_node(connect) -> None:
     for cluster in partial:
         assert states(cluster) == states(Cluster(RECORD))
         assert [node.memory_bytes for node in cluster.nodes.values()] == pytest.approx([256 * GIB] * 3, rel=0.05)
-        assert all(doubts(cluster, question) for question in Question)
+        assert all(doubts(cluster, question) for question in QUESTIONS_OF_CLUSTER)
     followed.real.hand_over_all()
     assert doubts(followed.read(), Question.FAILOVER) == ()
     assert not any(update.events or update.needs_full_reading for update in followed.updates)

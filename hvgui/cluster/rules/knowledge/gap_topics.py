@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from typing import NamedTuple
 
-from hvgui.cluster.records.gaps import Question, Topic
+from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, Question, Topic
 from hvgui.cluster.records.sources import Input
 
 
@@ -112,7 +112,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.CLUSTER_DISKS: TopicRules(_CLUSTER, _STORED, "the cluster disks"),
     Topic.POOL: TopicRules(_CLUSTER, (Question.STORAGE,), "the storage pool"),
     Topic.FAULT_DOMAINS: TopicRules(_CLUSTER, (Question.SITE,), "the sites and racks"),
-    Topic.UNKNOWN_QUERY: TopicRules(_CLUSTER, tuple(Question), "a part of the cluster"),
+    Topic.UNKNOWN_QUERY: TopicRules(_CLUSTER, QUESTIONS_OF_CLUSTER, "a part of the cluster"),
     Topic.DETAILS: TopicRules(_CLUSTER, (), "past events or other details"),
     Topic.OTHER: TopicRules(_CLUSTER, (), "other values of the inventory", "correct the values in a lab"),
     Topic.NUMA: TopicRules(_NODES, _MOVES, "the fit of large VMs in the NUMA nodes"),
@@ -161,9 +161,25 @@ NEED_A_CLUSTER = frozenset(
         *(Topic.NETWORKS, Topic.NETWORK_STATES, Topic.PARTITION, Topic.LINK_SPEEDS),
         *(Topic.VOLUMES, Topic.VOLUME_STATES, Topic.VOLUME_ACCESS, Topic.CLUSTER_DISKS),
         *(Topic.POOL, Topic.HEALTH_FAULTS, Topic.UNSHARED_DISKS),
+        # These are only compared between nodes.
+        *(Topic.CLOCKS, Topic.FIRMWARE, Topic.MAC_RANGES),
     )
 )
 """The facts that a standalone host doesn't have, so that it can't lack them."""
+DECIDE_FREE_MEMORY = frozenset(
+    (
+        *(Topic.NODE, Topic.NODE_MEMORY, Topic.HOST_RESERVE, Topic.UNKNOWN_QUERY),
+        *(Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY),
+    )
+)
+"""The facts that decide whether a host has the memory for its VMs."""
+DECIDE_STARTS = DECIDE_FREE_MEMORY | {
+    *(Topic.NODE_PROCESSORS, Topic.NODE_DEVICES, Topic.NODE_FAULT, Topic.NUMA, Topic.SERVICES, Topic.SWITCHES),
+    *(Topic.VM_CONDITIONS, Topic.VM_PROCESSORS, Topic.VM_ADAPTERS, Topic.VM_DEVICES, Topic.VM_FAULT),
+    *(Topic.VM_DISKS, Topic.DISK_CHAINS, Topic.MISSING_PARENTS, Topic.DVD_DRIVES, Topic.ISO_FILES),
+    *(Topic.VIRTUAL_TPMS, Topic.UNMATCHED_TPMS, Topic.TPM_CERTIFICATES, Topic.FIBRE_CHANNEL, Topic.VIRTUAL_SANS),
+}
+"""The facts that decide whether a host's VMs can start."""
 DOUBTS_ABOUT_FAULTS = frozenset(
     (
         *(Topic.NODE_FAULT, Topic.VM_FAULT, Topic.WITNESS_FAULT, Topic.PARTITION, Topic.NUMA, Topic.LIVE_MIGRATION),

@@ -16,6 +16,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import (
+    QUESTIONS_OF_CLUSTER,
+    QUESTIONS_OF_HOST,
     FactGap,
     FactGaps,
     GapCause,
@@ -32,7 +34,7 @@ from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS
 from hvgui.cluster.rules.knowledge.barriers import CURES
 from hvgui.cluster.rules.knowledge.earlier_gaps import earlier_gaps, has_noted_question, with_coded_doubt
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS, SHARE_INSIDE, node_fault_doubts, vm_fault_doubts
-from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, About
+from hvgui.cluster.rules.knowledge.gap_topics import DECIDE_STARTS, TOPICS, About
 from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, has_input, is_tried, origin_of
 from hvgui.cluster.rules.node_drives import with_present_drives
 from hvgui.cluster.rules.numa import numa_gap
@@ -103,11 +105,36 @@ def questions_of(gap: FactGap) -> tuple[Question, ...]:
     return QUESTIONS[gap.topic]
 
 
+def questions_asked(cluster: Cluster) -> tuple[Question, ...]:
+    """Return the questions that are asked of a cluster, or of a standalone host."""
+    return QUESTIONS_OF_HOST if cluster.is_standalone else QUESTIONS_OF_CLUSTER
+
+
+def questions_needing(cluster: Cluster, topic: Topic) -> tuple[Question, ...]:
+    """Return those of `questions_asked` that depend on a kind of fact."""
+    if not cluster.is_standalone:
+        return QUESTIONS[topic]
+    questions = []
+    if topic in DECIDE_STARTS:
+        questions.append(Question.START)
+    if Question.SPACE in QUESTIONS[topic] or topic is Topic.NODE_DRIVES:
+        questions.append(Question.SPACE)
+    return tuple(questions)
+
+
 def doubts(cluster: Cluster, *questions: Question) -> tuple[FactGap, ...]:
     """Return the open gaps that could change the answer to one of these questions."""
     gaps_asked_for = (gap for gap in _all_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
-    gaps = _still_open(cluster, (gap for gap in gaps_asked_for if not set(questions).isdisjoint(questions_of(gap))))
+    gaps = _still_open(cluster, (gap for gap in gaps_asked_for if _leaves_open(cluster, gap, questions)))
     return tuple(gap for gap in gaps if not is_of_absent_nodes(cluster, gap))
+
+
+def _leaves_open(cluster: Cluster, gap: FactGap, questions: Collection[Question]) -> bool:
+    left_open = questions_of(gap)
+    if cluster.is_standalone:
+        # A rule that it shares with clusters, such as the rating of a node, must keep its doubts.
+        left_open += questions_needing(cluster, gap.topic)
+    return any(question in questions for question in left_open)
 
 
 def doubts_on_moving(cluster: Cluster, vms: Collection[VmId]) -> tuple[FactGap, ...]:
@@ -264,6 +291,8 @@ def open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
         return gap
     entered_input = TOPICS[gap.topic].entered_as
     is_open_for = _IS_OPEN_FOR_VM.get(gap.topic)
+    if cluster.is_standalone and gap.topic is Topic.VM_FAULT:
+        is_open_for = None  # A host is asked about the start of every VM.
     members = (cluster.nodes[node] for node in gap.nodes if node in cluster.nodes and cluster.nodes[node].is_member)
     nodes = tuple(node.id for node in members if not _is_entered_for(cluster, gap.topic, node))
     vms = tuple(filter(cluster.vms.__contains__, gap.vms))

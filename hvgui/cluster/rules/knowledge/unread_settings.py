@@ -14,7 +14,7 @@ from hvgui.cluster.records.gaps import AbsentSetting, GapCause, OptionalSetting,
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import usual_heartbeat
 from hvgui.cluster.records.sources import Source
-from hvgui.cluster.records.vm_settings import Scheduling, StopAction
+from hvgui.cluster.records.vm_settings import Scheduling, StartAction, StopAction
 from hvgui.cluster.records.vms import Failback, Priority, VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.knowledge.gap_index import open_gap_of
@@ -50,6 +50,7 @@ _IS_CHANGED_IN_VM: dict[OptionalSetting, Callable[[VirtualMachine], bool]] = {
     OptionalSetting.INTEGRATION_SERVICES: lambda vm: bool(vm.services_off),
     OptionalSetting.CHECKPOINT_TYPE: lambda vm: vm.checkpoints is not None,
     OptionalSetting.AUTOMATIC_ACTIONS: lambda vm: vm.automatic.stop is not StopAction.SAVE,
+    OptionalSetting.START_ACTION: lambda vm: vm.automatic.start is not StartAction.IF_RUNNING,
 }
 _IS_CHANGED_IN_CLUSTER: dict[OptionalSetting, Callable[[Cluster], bool]] = {
     OptionalSetting.HEARTBEATS: lambda cluster: cluster.heartbeat not in map(usual_heartbeat, PROFILES.values()),

@@ -96,6 +96,7 @@ OPTIONAL_PROPERTIES = {
     OptionalSetting.INTEGRATION_SERVICES: ("vms.IntegrationServices",),
     OptionalSetting.CHECKPOINT_TYPE: ("vms.CheckpointType",),
     OptionalSetting.AUTOMATIC_ACTIONS: ("vms.AutomaticStopAction",),
+    OptionalSetting.START_ACTION: ("vms.AutomaticStartAction",),
     OptionalSetting.VERSION: ("vms.Version",),
     OptionalSetting.FAILOVER_PERIOD: ("groups.FailoverPeriod",),
     OptionalSetting.MEMORY_LIMITS: ("vms.MemoryMinimum", "vms.MemoryMaximum"),
@@ -455,6 +456,8 @@ class _GapSearch:
     def absent_settings(self) -> Iterator[AbsentSetting]:
         """Yield the optional settings that the inventory lacks, each with the objects that it concerns."""
         for setting, paths in OPTIONAL_PROPERTIES.items():
+            if setting is OptionalSetting.START_ACTION and not self._cluster.is_standalone:
+                continue
             section, _, name = paths[0].partition(".")
             if section == "cluster":
                 is_read = any(entry.has(name) for entry in entries_at(self._root, section))

@@ -12,9 +12,8 @@ from PySide6.QtGui import QHideEvent, QKeyEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
+from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, questions_asked
 from hvgui.cluster.rules.knowledge.last_known import last_known_sentence
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.comparing.summary import findings_of
@@ -248,7 +247,7 @@ class HealthPage(QWidget):
         for batch in source_marks(cluster):
             marks += batch
             yield
-        gaps = [gap_clause(cluster, gap) for gap in doubts(cluster, *Question)]
+        gaps = [gap_clause(cluster, gap) for gap in doubts(cluster, *questions_asked(cluster))]
         last_known = [last_known_sentence(cluster, part) for part in cluster.gaps.last_known]
         self._inputs = (*import_lines(cluster.readings.own), *input_lines(marks, gaps, last_known))
         self._refresh_soon()

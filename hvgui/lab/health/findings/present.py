@@ -67,7 +67,7 @@ def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> I
     cluster = evidence.cluster
     assessment = evidence.assessment
     status = shown_quorum_status(cluster)
-    if status.forced or not status.active:
+    if not cluster.is_standalone and (status.forced or not status.active):
         yield as_finding(assessment.about(Aspect.QUORUM)[0], "quorum", (of_cluster(cluster),))
     for statement in assessment.about(Aspect.NODE_STATE):
         if statement.node is None:

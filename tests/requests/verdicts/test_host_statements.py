@@ -1,0 +1,101 @@
+"""A standalone host gets three verdicts of its own, and none on failures."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB
+from hvgui.requests.verdicts.assessment import assess
+from hvgui.requests.verdicts.host_statements import HOST_ASPECTS
+from one_host import half_read, host_record, server
+
+Json = dict[str, Any]
+
+
+def vm_of(inventory: Json, name: str) -> Json:
+    vm: Json = next(vm for vm in inventory["vms"] if vm["Name"] == name)
+    return vm
+
+
+def verdict(inventory: Json, aspect: Aspect) -> tuple[Statement, set[str]]:
+    cluster = Cluster(host_record(inventory))
+    (statement,) = assess(cluster).about(aspect)
+    return statement, {cluster.vms[vm].name for vm in statement.vms}
+
+
+def test_sound_host_has_three_good_verdicts_and_none_on_failures() -> None:
+    assessment = assess(Cluster(host_record()))
+    assert [(one.aspect, one.rating) for one in assessment.statements] == [(one, Rating.GOOD) for one in HOST_ASPECTS]
+    assert assessment.node_failure is None
+
+
+def test_half_read_host_has_no_good_verdict() -> None:
+    assessment = assess(Cluster(host_record(half_read(server()))))
+    assert [one.rating for one in assessment.statements] == [Rating.UNKNOWN] * 3
+
+
+def test_unread_vms_leave_all_verdicts_unknown() -> None:
+    inventory = server() | {"vms": [], "problems": [{"where": "MILL-HV1: VMs", "message": "It failed."}]}
+    assert [one.rating for one in assess(Cluster(host_record(inventory))).statements] == [Rating.UNKNOWN] * 3
+
+
+@pytest.mark.parametrize(
+    ("gigabytes", "code", "names"),
+    [(36, "", set()), (38, "not-all-can-start", {"TEST1", "TEST2"}), (100, "no-memory-to-start", {"TEST2"})],
+)
+def test_memory_verdict_counts_all_vms_that_are_off(gigabytes: int, code: str, names: set[str]) -> None:
+    inventory = server()  # 40.3 GB are available, and TEST1 starts with 4.
+    vm_of(inventory, "TEST2")["MemoryStartup"] = gigabytes * GIB
+    statement, vms = verdict(inventory, Aspect.HOST_MEMORY)
+    assert (statement.code, vms) == (code, names)
+
+
+@pytest.mark.parametrize(
+    ("free_gigabytes", "code", "rating"),
+    [(1200, "", Rating.GOOD), (1100, "drive-can-fill", Rating.WARNING), (3, "volume-full", Rating.BAD)],
+)
+def test_drive_verdict_lets_all_disks_grow(free_gigabytes: int, code: str, rating: Rating) -> None:
+    inventory = server()  # The disks on E: can grow by 900 GB and three times 89.
+    inventory["hosts"][0]["Drives"][2]["FreeSpace"] = free_gigabytes * GIB
+    statement, _ = verdict(inventory, Aspect.HOST_DRIVES)
+    assert (statement.code, statement.rating) == (code, rating)
+
+
+def test_drive_verdict_is_unknown_when_drives_were_not_asked_for() -> None:
+    inventory = server()
+    del inventory["hosts"][0]["Drives"]
+    assert verdict(inventory, Aspect.HOST_DRIVES)[0].rating is Rating.UNKNOWN
+
+
+def test_restart_verdict_follows_the_start_actions() -> None:
+    inventory = server()
+    vm_of(inventory, "TEST1")["AutomaticStartAction"] = "Start"
+    assert verdict(inventory, Aspect.HOST_RESTART)[1] == {"DC1", "SQL1", "APP1", "RDS1", "FILES1", "TEST1"}
+    vm_of(inventory, "SQL1")["AutomaticStartAction"] = "Nothing"
+    statement, vms = verdict(inventory, Aspect.HOST_RESTART)
+    assert (statement.code, vms) == ("stays-off", {"SQL1"})
+
+
+@pytest.mark.parametrize(
+    ("spoil", "code"),
+    [
+        (lambda host: vm_of(host, "SQL1").pop("AutomaticStartAction"), "not-read"),
+        (lambda host: vm_of(host, "SQL1")["NetworkAdapters"][0].update(SwitchName="Gone"), "fault"),
+        (lambda host: host["hosts"][0]["Services"][0].update(StartMode="Manual"), "fault"),
+        (
+            lambda host: vm_of(host, "TEST2").update(AutomaticStartAction="Start", MemoryStartup=100 * GIB),
+            "no-memory-after-restart",
+        ),
+    ],
+    ids=["unread action", "missing switch", "manual service", "too little memory"],
+)
+def test_restart_verdict_is_not_good_when_a_vm_may_stay_off(spoil: Callable[[Json], object], code: str) -> None:
+    inventory = server()
+    spoil(inventory)
+    assert verdict(inventory, Aspect.HOST_RESTART)[0].code == code
