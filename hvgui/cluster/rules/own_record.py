@@ -26,6 +26,8 @@ _RECENT_DAYS = 92
 """Some clusters are only patched once a quarter."""
 _CLEARLY_WORSE = 1.5
 """The model is within this factor of all published live migrations."""
+_WORSE_THAN_CALIBRATED = 1.2
+"""A calibrated forecast is usually much closer. An estimate."""
 _NOISE_SECONDS = 10.0
 """A short migration is often late by this much. An estimate."""
 
@@ -102,9 +104,10 @@ def _worse_record(cluster: Cluster, move: ForecastMove, recent: Sequence[PastMig
 
 def _was_slow(past: PastMigration, move: ForecastMove) -> bool:
     # What a slower link or the company of other migrations explains isn't the VM's own.
-    explained_seconds = past.forecast_seconds or move.seconds * past.at_once
-    is_unexplained = past.seconds > _CLEARLY_WORSE * explained_seconds
-    return is_unexplained and past.seconds > move.seconds + _NOISE_SECONDS
+    explained_seconds = _CLEARLY_WORSE * move.seconds * past.at_once
+    if past.forecast_seconds is not None:
+        explained_seconds = _WORSE_THAN_CALIBRATED * past.forecast_seconds
+    return past.seconds > max(explained_seconds, move.seconds + _NOISE_SECONDS)
 
 
 def _had_long_blackout(past: PastMigration, move: ForecastMove) -> bool:
