@@ -368,7 +368,7 @@ CHECKS = (
             FaultRule(
                 BadState.NODE_REMOVED,
                 "{value}",
-                "That was in the week before the reading. If it repeats, its VMs stop and the node is quarantined.",
+                "That was in the week before the reading, and can happen again.",
                 "Look for event 1135 in Cluster Events, and check why the node restarted or missed its heartbeats.",
                 Urgency.SOON,
                 value=_title_of_lost_nodes,
