@@ -203,8 +203,12 @@ def _counted(number: int, noun: str) -> str:
     return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"
 
 
-def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[str]:
-    """Return a summary of the inventory, with everything that couldn't be imported."""
+def _host_summary(record: ClusterRecord) -> str:
+    vms = _counted(len(record.vms), "VM")
+    return f"{record.name} ({record.profile.product}): a standalone host with {vms}."
+
+
+def _cluster_summary(record: ClusterRecord) -> str:
     counted = (
         (len(record.nodes), "node"),
         (len(record.vms), "VM"),
@@ -215,7 +219,12 @@ def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[s
     level = record.profile.title
     platform = record.profile.name if releases == level else f"{releases}, functional level of {level}"
     counts = ", ".join(_counted(number, noun) for number, noun in counted)
-    lines = [f"{record.name} ({platform}): {counts}."]
+    return f"{record.name} ({platform}): {counts}."
+
+
+def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[str]:
+    """Return a summary of the inventory, with everything that couldn't be imported."""
+    lines = [_host_summary(record) if record.is_standalone else _cluster_summary(record)]
     if not findings:
         return [*lines, "Everything was imported."]
     totals = Counter(finding.severity for finding in findings)
@@ -228,13 +237,14 @@ def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[s
 def add_collect_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui collect`."""
     parser.description = (
-        "Reads a real cluster and saves its inventory as a JSON file. Nothing is changed on the cluster."
+        "Reads a real cluster or one host, and saves its inventory as a JSON file. Nothing is changed there."
     )
     parser.epilog = (
         textwrap.dedent(
             """\
             examples:
               hvgui collect OFFICE -o office.json
+              hvgui collect localhost -o this-computer.json
               hvgui collect OFFICE -o office.json --sample 15min
               hvgui collect OFFICE -o office.json --anonymize
               hvgui collect --file office.json --anonymize -o to-share.json
@@ -246,7 +256,13 @@ def add_collect_arguments(parser: argparse.ArgumentParser) -> None:
         )
         + EXIT_CODES
     )
-    parser.add_argument("cluster", nargs="?", default="", metavar="CLUSTER", help="the cluster, or one of its nodes")
+    parser.add_argument(
+        "cluster",
+        nargs="?",
+        default="",
+        metavar="CLUSTER",
+        help="the cluster, one of its nodes, or a standalone host; localhost is this computer",
+    )
     parser.add_argument(
         "--file",
         type=Path,

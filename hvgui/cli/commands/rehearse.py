@@ -454,7 +454,7 @@ def _platform_row(profile: Profile, rehearsal: Rehearsal) -> tuple[str, ...]:
     if rehearsal.without_network_count:
         count += f" stopped, {rehearsal.without_network_count} had no network"
     return (
-        f"Windows Server {profile.title}",
+        profile.product,
         count,
         longest,
         list_names(interruptions.still_down, commas_only=True),

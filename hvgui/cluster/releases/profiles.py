@@ -28,6 +28,7 @@ TEST_LAB_TITLE = "2008 R2 (test lab)"
 
 _CHECKPOINTS_SINCE = (2012, True)
 _LEVEL_OF_2019 = 10
+_FIRST_BUILD_OF_WINDOWS_11 = 22000
 _RELEASE = re.compile(r"(20\d\d)( R2)?")
 
 
@@ -320,6 +321,20 @@ class Profile(msgspec.Struct, frozen=True):
     failures: FailureRules = FailureRules()
     balanced_at_once: int = 1
     """VMs that each overloaded node moves away per round of the cluster's own load balancing: an estimate."""
+    desktop_build: int = 0
+    """The build of Windows 10 or 11, if it's a desktop: see `desktops.py`. 0: it's Windows Server."""
+
+    @property
+    def is_desktop(self) -> bool:
+        """Return whether it's Windows 10 or 11, whose VMs share the memory with other programs."""
+        return self.desktop_build > 0
+
+    @property
+    def product(self) -> str:
+        """Return the full name of the release, such as `Windows Server 2022` or `Windows 11`."""
+        if not self.is_desktop:
+            return f"Windows Server {self.title}"
+        return "Windows 11" if self.desktop_build >= _FIRST_BUILD_OF_WINDOWS_11 else "Windows 10"
 
     @property
     def title(self) -> str:

@@ -84,10 +84,7 @@ def why_it_stands(cluster: Cluster, vm: VirtualMachine) -> str:
     if not vm.memory.settings.dynamic:
         return ""
     if not cluster.profile.features.dynamic_memory:
-        return (
-            f"Windows Server {cluster.profile.title} doesn't support Dynamic Memory, so {vm.name} keeps its startup "
-            "memory."
-        )
+        return f"{cluster.profile.product} doesn't support Dynamic Memory, so {vm.name} keeps its startup memory."
     return _why_not_adjusted(cluster, vm)
 
 

@@ -143,23 +143,26 @@ def misconfigured(node: Node, what: Misconfiguration) -> Node:
 
 def corrected(cluster: Cluster, node: Node, what: Misconfiguration) -> Node:
     """Return the node without this misconfiguration. Settings that must match are copied from another node."""
+    faulty = node
     node = replace(node, set_up_wrongly=tuple(fault for fault in node.set_up_wrongly if fault != what.value))
     if what is Misconfiguration.DOMAIN:
         return replace(node, domain=domain_of(cluster, node))
     if what is Misconfiguration.VIRTUALISATION:
         return _with_virtualisation(node, on=True)
     if what is Misconfiguration.SYSTEM_DRIVE:
-        return replace(node, system_drive=_drive_of(cluster, node))
+        return replace(node, system_drive=_drive_of(cluster, faulty))
     if what is Misconfiguration.MIGRATION_NETWORK:
         return replace(node, migration_networks=None)
     blocks = node.blocks_cluster_traffic and what is not Misconfiguration.FIREWALL
-    right = _correct_values(cluster, node, what)
+    right = _correct_values(cluster, faulty, what)
     return replace(node, installation=replace(node.installation, **right), blocks_cluster_traffic=blocks)
 
 
 def _drive_of(cluster: Cluster, node: Node) -> str:
     pattern = pattern_of(cluster, node)
-    return pattern.system_drive if pattern is not None else "C:"
+    if pattern is not None:
+        return pattern.system_drive
+    return "C:" if Misconfiguration.SYSTEM_DRIVE.value in node.set_up_wrongly else node.system_drive
 
 
 def _correct_values(cluster: Cluster, node: Node, kind: Misconfiguration) -> dict[str, object]:
@@ -167,7 +170,12 @@ def _correct_values(cluster: Cluster, node: Node, kind: Misconfiguration) -> dic
     if kind in _CORRECT_VALUES:
         return _CORRECT_VALUES[kind]
     pattern = pattern_of(cluster, node)
-    like = pattern.installation if pattern is not None else Installation()
+    if pattern is not None:
+        like = pattern.installation
+    elif kind.value in node.set_up_wrongly:
+        like = Installation()
+    else:
+        like = node.installation  # A single node can't differ from others.
     return {_MATCHING_FIELDS[kind]: getattr(like, _MATCHING_FIELDS[kind])}
 
 

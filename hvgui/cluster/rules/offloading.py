@@ -81,14 +81,14 @@ def why_no_refs(profile: Profile) -> str:
     """Return why a release can't have ReFS volumes. Empty: it can."""
     if capabilities(profile).functional_level:
         return ""
-    return f"Windows Server {profile.title} doesn't have ReFS."
+    return f"{profile.product} doesn't have ReFS."
 
 
 def why_no_odx(profile: Profile) -> str:
     """Return why a release can't use ODX. Empty: it can."""
     if capabilities(profile).functional_level:
         return ""
-    return f"Windows Server {profile.title} can't use ODX."
+    return f"{profile.product} can't use ODX."
 
 
 def zeroing_offload(cluster: Cluster, file: VirtualDisk) -> Offload:

@@ -73,7 +73,7 @@ def release_of(cluster: Cluster, node: NodeId) -> Profile:
 
 def system_of(cluster: Cluster, node: Node) -> str:
     """Return the operating system of a node, such as `Windows Server 2022`."""
-    return node.installation.system or f"Windows Server {cluster.profile.title}"
+    return node.installation.system or cluster.profile.product
 
 
 def oldest_release(cluster: Cluster) -> Profile:
@@ -93,6 +93,13 @@ def platform_title(cluster: Cluster) -> str:
     releases = releases_title(cluster)
     level = cluster.profile.title
     return releases if releases == level else f"{releases} (functional level of {level})"
+
+
+def platform_product(cluster: Cluster) -> str:
+    """Return `platform_title` with the name of the product: `Windows Server 2022`, or `Windows 11`."""
+    if cluster.profile.is_desktop:
+        return cluster.profile.product
+    return f"Windows Server {platform_title(cluster)}"
 
 
 def is_in_upgrade(cluster: Cluster) -> bool:

@@ -163,7 +163,7 @@ class _ImportPlanner:
         )
         self._repeated: list[str] = []
         if found_vm.machine.generation == 2 and not has_generation_2(cluster.profile):
-            release = f"Windows Server {cluster.profile.title}"
+            release = cluster.profile.product
             text = f"{found_vm.machine.name} is a generation 2 VM, which {release} doesn't support"
             self._changed.append(
                 f"{text}. It is imported as generation 1. On a real server, you would have to reinstall its "
@@ -187,7 +187,7 @@ class _ImportPlanner:
         if vm.version >= profile.oldest_vm_version:
             return vm
         self._export = replace(self._export, unsupported_version=vm.version)
-        text = f"{vm.name} has configuration version {vm.version:.1f}, which Windows Server {profile.title} doesn't"
+        text = f"{vm.name} has configuration version {vm.version:.1f}, which {profile.product} doesn't"
         self._changed.append(
             f"{text} support. It is imported with version {profile.vm_version:.1f}. On a real server, you would have "
             "to create a new VM with its disks."

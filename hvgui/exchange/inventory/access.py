@@ -8,7 +8,7 @@ import os
 from collections.abc import Sequence
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.cluster.rules.knowledge.barriers import CURES
+from hvgui.cluster.rules.knowledge.barriers import cure_of
 from hvgui.cluster.values.names import list_names
 
 _MAX_NAMED = 4
@@ -20,10 +20,10 @@ _CAUSES = {
 }
 
 
-def barrier_sentences(barrier: AccessBarrier, nodes: Sequence[str]) -> tuple[str, str]:
+def barrier_sentences(barrier: AccessBarrier, nodes: Sequence[str], *, is_standalone: bool = False) -> tuple[str, str]:
     """Return the cause as a clause, and its remedy. Without nodes, it concerns the cluster's own name."""
-    computers = list_names(list(nodes), _MAX_NAMED) or "the cluster"
-    return _CAUSES[barrier].format(computers=computers), CURES[barrier]
+    computers = list_names(list(nodes), _MAX_NAMED) or ("the host" if is_standalone else "the cluster")
+    return _CAUSES[barrier].format(computers=computers), cure_of(barrier, is_standalone=is_standalone)
 
 
 def account_sentence() -> str:

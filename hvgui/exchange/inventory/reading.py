@@ -68,6 +68,7 @@ from hvgui.exchange.inventory.sections.nodes_and_hosts import (
     fit_node_memory,
     profile_of,
     short_name,
+    with_desktop,
     with_fault_domains,
     with_gpus,
     with_host_reserve,
@@ -85,6 +86,7 @@ from hvgui.exchange.inventory.sections.roles_and_rules import (
 )
 from hvgui.exchange.inventory.sections.san_paths import with_san_paths
 from hvgui.exchange.inventory.sections.shared_volumes_and_disks import InventoryStorage, with_storage_speed
+from hvgui.exchange.inventory.sections.standalone import STANDALONE
 from hvgui.exchange.inventory.sections.storage_pool import with_inventory_pool
 from hvgui.exchange.inventory.sections.virtual_machines import InventoryDevices, InventoryVms
 from hvgui.exchange.inventory.sections.witness_and_votes import (
@@ -320,8 +322,8 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
 
     The order matters: each reader uses those before it, and reading the VMs may add volumes and LUNs to `storage`.
     """
-    messages = (message for _, message in problem_messages(root.objects("problems")))
-    for message in dict.fromkeys(messages):
+    problems = problem_messages(root.objects("problems"), is_standalone=bool(root.quietly().flag(STANDALONE)))
+    for message in dict.fromkeys(message for _, message in problems):
         findings.missing(message.where, message.sentences)
     vm_objects = _vm_objects(root, findings)
     nodes = InventoryNodes(root, vm_objects, findings)
@@ -334,7 +336,7 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
     profile = profile_of(
         cluster_section, nodes.versions(), _has_modern_files(vm_objects), findings, _newest_version(vm_objects)
     )
-    profile = with_dynamic_quorum(profile, cluster_section, findings)
+    profile = with_dynamic_quorum(with_desktop(profile, nodes, _newest_version(vm_objects)), cluster_section, findings)
     networks = InventoryNetworks(root, nodes, findings)
     storage = InventoryStorage(root, nodes, findings)
     switches = InventorySwitches(nodes, networks, findings)
@@ -351,7 +353,9 @@ def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -
     vms = InventoryProtection(root, nodes).added_to(vms, vm_reader.listed)
     sans, luns = storage.placed(root)
     nodes_with_reserves = [
-        with_host_reserve(node, nodes.hosts.get(short_name(node.name)), measured.sample_of_node(node.name), findings)
+        with_host_reserve(
+            node, nodes.hosts.get(short_name(node.name)), measured.sample_of_node(node.name), profile, findings
+        )
         for node in nodes.records
     ]
     quorum = QuorumSettings(QuorumModel.NODE_MAJORITY)

@@ -290,8 +290,11 @@ def _host(record: ClusterRecord, node: Node) -> dict[str, Value]:
 
 def _operating_system(record: ClusterRecord, node: Node) -> dict[str, Value]:
     installed = node.installation
+    of_release: dict[str, Value] = {"Version": _VERSIONS.get(record.profile.name)}
+    if record.profile.is_desktop:
+        of_release = {"Version": f"10.0.{record.profile.desktop_build}", "InstallationType": "Client"}
     return {
-        "Version": _VERSIONS.get(record.profile.name),
+        **of_release,
         "Caption": f"Microsoft {installed.system}" if installed.system else None,
         "SystemDrive": node.system_drive,
         "CSDVersion": installed.service_pack or None,

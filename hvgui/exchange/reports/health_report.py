@@ -23,7 +23,7 @@ from hvgui.cluster.rules.knowledge.source_table import source_table
 from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
 from hvgui.cluster.rules.pool_health import health, losses_of, outlook, pool_volume_name, present_outage
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.versions import platform_title
+from hvgui.cluster.rules.versions import platform_product
 from hvgui.cluster.values.units import format_bytes, format_clock
 from hvgui.exchange.reports.rendering import render
 from hvgui.requests.core.problems import capitalized
@@ -115,7 +115,7 @@ def _facts(cluster: Cluster) -> Sequence[tuple[str, str]]:
     members = [node for node in cluster.nodes.values() if node.is_member]
     running = sum(vm.is_running for vm in vms)
     return (
-        ("Platform", f"Windows Server {platform_title(cluster)}"),
+        ("Platform", platform_product(cluster)),
         ("Domain", cluster.domain),
         ("Nodes", f"{sum(node.is_up for node in members)} of {len(members)} up"),
         ("Virtual machines", f"{running:,} of {len(vms):,} running"),

@@ -22,7 +22,7 @@ from hvgui.cluster.rules.knowledge.last_known import last_known_of
 from hvgui.cluster.rules.live_migration import live_migration_default
 from hvgui.cluster.rules.pool_capacity import max_nodes
 from hvgui.cluster.rules.switches import every_switch, switch_kind_on
-from hvgui.cluster.rules.versions import platform_title, system_of
+from hvgui.cluster.rules.versions import platform_product, system_of
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
@@ -362,7 +362,7 @@ def _general_cluster_rows(cluster_view: ClusterView) -> Rows:
     rows = [
         (tr("Name"), cluster.name),
         (tr("Domain"), cluster.domain or tr("None")),
-        (tr("Platform"), sourced(f"Windows Server {platform_title(cluster)}", cluster, Input.RELEASE, profile)),
+        (tr("Platform"), sourced(platform_product(cluster), cluster, Input.RELEASE, profile)),
     ]
     if profile.functional_level:
         rows.append((tr("Functional level"), str(profile.functional_level)))

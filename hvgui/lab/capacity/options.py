@@ -198,9 +198,7 @@ def check_wish(cluster: Cluster, wish: OptionWish) -> None:
     """Raise CapacityError if an option makes no sense in any state of the cluster."""
     max_nodes = cluster.profile.limits.nodes
     if isinstance(wish, NodesOption | ReplacementOption) and not 0 <= wish.count <= max_nodes:
-        raise CapacityError(
-            f"Enter up to {max_nodes} nodes, which is the maximum on Windows Server {cluster.profile.title}."
-        )
+        raise CapacityError(f"Enter up to {max_nodes} nodes, which is the maximum on {cluster.profile.product}.")
     if isinstance(wish, NodesOption) and wish.like is not None and wish.like not in cluster.nodes:
         raise CapacityError("The node to copy wasn't found in this cluster. Select another one.")
     if isinstance(wish, ReplacementOption) and wish.processor not in PROCESSOR_MODELS:

@@ -88,7 +88,7 @@ def check_like(cluster: Cluster, like: VmId | NewVmSize | None) -> None:
             raise CapacityError("The VM to compare with wasn't found in this cluster. Select another one.")
     elif not (MIN_BYTES <= like.memory_bytes <= limits.memory_per_vm_bytes and 1 <= like.vcpus <= limits.vcpus_per_vm):
         raise CapacityError(
-            f"A VM on Windows Server {cluster.profile.title} has {format_bytes(MIN_BYTES)} to "
+            f"A VM on {cluster.profile.product} has {format_bytes(MIN_BYTES)} to "
             f"{format_bytes(limits.memory_per_vm_bytes)} of memory and 1 to {limits.vcpus_per_vm:,} virtual processors."
         )
     elif not 0 <= like.disk_bytes <= limits.vhd_bytes:

@@ -55,6 +55,9 @@ def _nodes_with_other_reserve(record: ClusterRecord, reading: LightReading) -> I
         if passing_bytes := _passing_bytes(record, reading, node):
             reserve_bytes = max(node.root_reserve_bytes, reserve_bytes - passing_bytes)
         is_noise = abs(reserve_bytes - node.root_reserve_bytes) <= _SAME_FREE_SHARE * free_bytes
+        reserve = origin_of(record, Input.HOST_RESERVE, node)
+        if record.profile.is_desktop and reserve is not None and reserve.source.is_guess:
+            is_noise = False  # Its free memory is unknown until it's measured.
         # No host keeps nothing: its counter is then older than the start of a VM.
         if not is_noise and 0 < reserve_bytes < node.memory_bytes:
             yield replace(node, root_reserve_bytes=reserve_bytes)

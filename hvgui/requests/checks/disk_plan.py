@@ -431,7 +431,7 @@ class DiskPlan:
         if not MIN_BYTES <= size_bytes <= limit_bytes:
             text = f"{new.name} can't have a size of {format_bytes(size_bytes)}."
             limits = f"The size of a disk must be between {format_bytes(MIN_BYTES)} and {format_bytes(limit_bytes)}"
-            yield Problem("size", text, f"{limits} on Windows Server {self.cluster.profile.title}.")
+            yield Problem("size", text, f"{limits} on {self.cluster.profile.product}.")
 
     def _parent(self, new: NewDisk, problems: list[Problem]) -> VirtualDisk | None:
         """Return the parent of a new differencing disk. What is wrong with it is added to `problems`."""

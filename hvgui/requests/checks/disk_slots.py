@@ -91,7 +91,7 @@ def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Colle
             return GuessedRefusal("no-such-controller", text, remedy, instead=MoreControllers(vm.id, number + 1))
         return Problem("no-such-controller", text, remedy)
     if not 0 <= location < location_count:
-        there = f"locations 0 to {location_count - 1} on Windows Server {cluster.profile.title}"
+        there = f"locations 0 to {location_count - 1} on {cluster.profile.product}"
         text = f"{label(kind)} controller {number} has {there}, so location {location} isn't valid."
         return Problem("no-such-place", text, "Select another location.")
     holder = next((disk.name for disk in vm.disks if disk.slot == slot), None)
@@ -128,7 +128,7 @@ def sharing_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slo
 
 def _sharing_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Iterator[Problem]:
     if not cluster.profile.features.shared_disks:
-        text = f"Can't share {disk.name} because Windows Server {cluster.profile.title} doesn't support shared disks."
+        text = f"Can't share {disk.name} because {cluster.profile.product} doesn't support shared disks."
         yield Problem("no-shared-disks", text, "They need Windows Server 2012 R2 or later.")
     if disk.volume is None:
         text = f"Can't share {disk.name} because it isn't on a Cluster Shared Volume or an SMB 3 share."

@@ -73,8 +73,8 @@ def release_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterat
         text = f"{node.name} can't run {vm.name} because its processor lacks second level address translation."
         yield Problem("no-slat", text, "Replace the processors, or select another node.")
     if not runs_version(release, version):
-        text = f"{node.name} can't run {vm.name}: its configuration version is {version:.1f}, and Windows Server"
-        text = f"{text} {release.title} runs {release.oldest_vm_version:.1f} to {release.vm_version:.1f}."
+        text = f"{node.name} can't run {vm.name}: its configuration version is {version:.1f}, and"
+        text = f"{text} {release.product} runs {release.oldest_vm_version:.1f} to {release.vm_version:.1f}."
         # A version can be raised, never lowered.
         update = ", or update the configuration version" if version < release.oldest_vm_version else ""
         yield Problem("vm-version", text, f"Select a node with another release{update}.")

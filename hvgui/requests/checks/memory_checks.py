@@ -59,7 +59,7 @@ def _size_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
     for name, size_bytes in sizes_by_name(settings).items():
         if not MIN_BYTES <= size_bytes <= limit_bytes:
             size, limit = format_compared_bytes(size_bytes, limit_bytes)
-            supported = f"Windows Server {cluster.profile.title} supports {format_bytes(MIN_BYTES)} to {limit}"
+            supported = f"{cluster.profile.product} supports {format_bytes(MIN_BYTES)} to {limit}"
             if limit_bytes < limits.memory_per_vm_bytes:
                 supported += " in generation 1"
             yield Problem("memory-range", f"The {name} memory of {vm.name} can't be {size}. {supported}.")
@@ -132,7 +132,7 @@ def _dynamic_memory_problems(cluster: Cluster, vm: VirtualMachine, settings: Mem
         yield Problem("assigned-device", text, "Remove the device first.")
     yield from shrinking_problems(vm, settings)
     if not cluster.profile.features.dynamic_memory:
-        text = f"{refusal} Windows Server {cluster.profile.title} doesn't support it."
+        text = f"{refusal} {cluster.profile.product} doesn't support it."
         remedy = "Use static memory, or a lab with Windows Server 2008 R2 SP1 or later."
         yield Problem("no-dynamic-memory", text, remedy)
 
@@ -169,7 +169,7 @@ def _why_off_is_needed(cluster: Cluster, vm: VirtualMachine, settings: MemorySet
     if vm.state is VmState.SAVED:
         return f"Can't change the memory limits {because}"
     if not cluster.profile.features.minimum_memory:
-        return f"Can't change the memory limits {because} Windows Server {cluster.profile.title} doesn't support this."
+        return f"Can't change the memory limits {because} {cluster.profile.product} doesn't support this."
     if settings.least_bytes > before.least_bytes or settings.most_bytes < before.most_bytes:
         allowed = "its minimum memory can only be decreased and its maximum only increased"
         return f"While {vm.name} is {vm_state_words(cluster, vm)}, {allowed}."

@@ -180,7 +180,7 @@ def _tool_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
     before = vm.memory.settings
     if needs_wmi(cluster, settings) and settings.least_bytes != before.least_bytes:
         text = (
-            f"On Windows Server {cluster.profile.title}, a minimum below the startup memory can be set only through "
+            f"On {cluster.profile.product}, a minimum below the startup memory can be set only through "
             f"WMI, and {vm.name} can't restart while its node lacks the difference."
         )
         yield warning("no-minimum", text)

@@ -89,7 +89,7 @@ def _vm_limit_problems(cluster: Cluster, vm_count: int) -> Iterator[Problem]:
     limit = cluster.profile.limits.vms
     if vm_count >= limit:
         text = (
-            f"This cluster already has {vm_count:,} virtual machines. Windows Server {cluster.profile.title} "
+            f"This cluster already has {vm_count:,} virtual machines. {cluster.profile.product} "
             f"supports up to {limit:,}."
         )
         yield Problem(_TOO_MANY_VMS, text, "Delete a virtual machine first.")
@@ -159,8 +159,8 @@ def _shape_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Probl
         yield Problem("saved-state", f"The saved state of {machine.name} doesn't match its memory.")
     newest = cluster.profile.vm_version
     if newest and machine.version > newest:
-        text = f"Can't import {machine.name} because it has configuration version {machine.version:.1f}. Windows Server"
-        text = f"{text} {cluster.profile.title} supports {cluster.profile.oldest_vm_version:.1f} to {newest:.1f}."
+        text = f"Can't import {machine.name} because it has configuration version {machine.version:.1f}."
+        text = f"{text} {cluster.profile.product} supports {cluster.profile.oldest_vm_version:.1f} to {newest:.1f}."
         yield Problem("vm-version", text, "Import it into a cluster of a later release.")
     figures = out_of_range(machine)
     if figures or not all(is_valid_region(region) for region in machine.memory.regions):
@@ -170,9 +170,7 @@ def _shape_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Probl
         if not (0 <= disk.size_bytes < MAX_FIGURE and 0 <= disk.file_bytes < MAX_FIGURE):
             yield Problem("figures", f"The size of {disk.name} of {machine.name} isn't valid.")
     for sentence in (*_contradictions(cluster, machine), *vm_beyond_limits(machine, cluster.profile.limits)):
-        yield Problem(
-            "impossible", sentence, f"Windows Server {cluster.profile.title} doesn't support this virtual machine."
-        )
+        yield Problem("impossible", sentence, f"{cluster.profile.product} doesn't support this virtual machine.")
 
 
 def owner_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:

@@ -166,7 +166,7 @@ def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[
             ),
         )
     if reclaimable and not cluster.profile.features.makes_room:
-        text = f"{text} (on Windows Server {cluster.profile.title}, other virtual machines can't release memory for it)"
+        text = f"{text} (on {cluster.profile.product}, other virtual machines can't release memory for it)"
     elif reclaimable:
         text = f"{text} (its virtual machines could release {format_bytes(reclaimable)})"
     remedy = _memory_remedy(cluster)
@@ -187,10 +187,7 @@ def _limit_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[P
     if len(cluster.vms_on(node.id)) >= limits.running_vms_per_node:
         running = len(guests_on(cluster, node.id))
         if running >= limits.running_vms_per_node:
-            message = (
-                f"{node.name} already runs {running} virtual machines, the maximum on Windows Server "
-                f"{cluster.profile.title}."
-            )
+            message = f"{node.name} already runs {running} virtual machines, the maximum on {cluster.profile.product}."
             problems.append(Problem("too-many-vms", message, "Move or shut down a virtual machine on this node first."))
     problems.extend(more_vcpus_problems(cluster, node, (vm,)))
     problems.extend(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling))

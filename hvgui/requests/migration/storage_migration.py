@@ -139,7 +139,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
 
     def _basic_refusals(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if not storage_migration_limit(cluster):
-            text = f"Windows Server {cluster.profile.title} can't move the storage of a virtual machine."
+            text = f"{cluster.profile.product} can't move the storage of a virtual machine."
             yield Problem("no-storage-migration", text, "Shut it down, export it, and import it in the new location.")
             return
         if vm.state not in (VmState.RUNNING, VmState.OFF):
@@ -265,7 +265,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
     def _commands(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
         if vm is None or not storage_migration_limit(cluster):
-            return comment(f"Windows Server {cluster.profile.title} has no storage migration.")
+            return comment(f"{cluster.profile.product} has no storage migration.")
         if self.lun is not None:  # the lab doesn't know the drive letter of a LUN
             lun = lun_name(cluster, self.lun)
             return comment(f"In Failover Cluster Manager, add {lun} to {vm.role_name} and move its storage there.")

@@ -72,7 +72,7 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
             yield from connection_problems(cluster, vm, self.switch)
         yield from vlan_problems(self.vlan or 0)
         if self.protected is not None and not protects_networks(cluster.profile):
-            text = f"Windows Server {cluster.profile.title} doesn't have protected networks."
+            text = f"{cluster.profile.product} doesn't have protected networks."
             yield Problem("no-protected-networks", text, "Use a cluster of Windows Server 2012 R2 or later.")
         if self.protected and self.switch is None and not vm.adapters[self.adapter].protected:
             with_protection = replace(vm, adapters=(replace(vm.adapters[self.adapter], protected=True),))

@@ -314,7 +314,7 @@ def _setting_problems(cluster: Cluster, switch: VirtualSwitch) -> Iterator[Probl
         yield Problem("team", text, "Enter other adapters.")
     elif len(switch.team) > 1 and not cluster.profile.features.balancing:
         # Both came with 2016.
-        text = f"On Windows Server {cluster.profile.title}, a virtual switch can only use one adapter."
+        text = f"On {cluster.profile.product}, a virtual switch can only use one adapter."
         yield Problem("team", text, "Enter one adapter. It can be an existing team's adapter.")
 
 

@@ -525,7 +525,7 @@ class ReplaceProcessors(JoinedRequest, frozen=True, tag="replace-processors"):
         processor = self.processor(cluster.nodes[self.node].processor)
         if processor.logical > limit:
             text = (
-                f"{name} would have {processor.logical} logical processors, and Windows Server {cluster.profile.title} "
+                f"{name} would have {processor.logical} logical processors, and {cluster.profile.product} "
                 f"supports up to {limit}."
             )
             yield Problem("logical-processors", text, "Use fewer sockets or a smaller model.")

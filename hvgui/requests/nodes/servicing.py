@@ -96,7 +96,7 @@ class NodeMemoryRequest(NodeRequest, frozen=True):
         del state
         most_bytes = cluster.profile.limits.host_memory_bytes
         if self.memory_bytes > most_bytes:
-            text = f"Windows Server {cluster.profile.title} supports up to {format_bytes(most_bytes)} of memory."
+            text = f"{cluster.profile.product} supports up to {format_bytes(most_bytes)} of memory."
             return (Problem("memory", text, "Enter less, or add a node."),)
         return self.memory_problems(cluster, cluster.nodes[self.node])
 

@@ -338,7 +338,7 @@ def _controller_problems(cluster: Cluster, vm: VirtualMachine, more: int) -> tup
     limit = cluster.profile.limits.scsi_controllers
     if count + more <= limit:
         return ()
-    release = f"Windows Server {cluster.profile.title}"
+    release = cluster.profile.product
     text = f"Can't add {more} SCSI controllers to {vm.name}: it has {count}, and the maximum on {release} is {limit}."
     if count >= limit:
         text = f"{vm.name} already has {count} SCSI controllers, the maximum on {release}."

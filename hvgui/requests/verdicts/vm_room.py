@@ -427,7 +427,7 @@ class RoomCounter:
         if not hosts:
             return nodes, _Count(0, LimitedBy.OTHER, "No node can host virtual machines now.")
         if len(nodes) >= max_count:
-            why = f"A cluster on Windows Server {cluster.profile.title} has up to {cluster.profile.limits.vms:,} VMs."
+            why = f"A cluster on {cluster.profile.product} has up to {cluster.profile.limits.vms:,} VMs."
             return nodes, _Count(max_count, LimitedBy.OTHER, why)
         limit = ends.most_common(1)[0][0]
         reasons = {

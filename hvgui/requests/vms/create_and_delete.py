@@ -150,7 +150,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
             text = f"The workload '{self.workload[:60]}' doesn't exist."
             yield Problem("workload", text, f"Select one of these: {', '.join(WORKLOADS)}.")
         if self.dynamic_memory and not cluster.profile.features.dynamic_memory:
-            text = f"Windows Server {cluster.profile.title} doesn't support Dynamic Memory."
+            text = f"{cluster.profile.product} doesn't support Dynamic Memory."
             yield Problem("no-dynamic-memory", text, "Use static memory.")
 
     @property
@@ -174,7 +174,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         if self.generation not in (1, 2):
             yield Problem("generation", f"Generation {self.generation} doesn't exist.", "Select generation 1 or 2.")
         elif self.generation == 2 and not has_generation_2(cluster.profile):
-            text = f"Windows Server {cluster.profile.title} doesn't support generation 2 virtual machines."
+            text = f"{cluster.profile.product} doesn't support generation 2 virtual machines."
             yield Problem("generation", text, "Select generation 1.")
         elif self.generation == 2 and not starts_with_uefi(Guest(self.system)):
             text = f"{self.system} can't start in a generation 2 virtual machine."

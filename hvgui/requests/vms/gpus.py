@@ -49,7 +49,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         level = capabilities(cluster.profile).functional_level
-        release = f"Windows Server {cluster.profile.title}"
+        release = cluster.profile.product
         is_partition = self.kind is DeviceKind.PARTITION
         if level < first_level_of(self.kind, is_clustered=False):
             device_text = "a GPU partition" if is_partition else "a device of its host"
@@ -172,7 +172,7 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
         kind = DeviceKind.PARTITION if self.partitions else DeviceKind.ASSIGNED
         if level < first_level_of(kind, is_clustered=False):
             device_text = "parts of a GPU" if self.partitions else "a GPU of their node"
-            text = f"Windows Server {cluster.profile.title} can't give virtual machines {device_text}."
+            text = f"{cluster.profile.product} can't give virtual machines {device_text}."
             since = "2025" if self.partitions else "2016"
             yield Problem("no-devices", text, f"Use a cluster of Windows Server {since} or later.")
             return
@@ -199,7 +199,7 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
         if not self.partitions:
             return install
         if capabilities(cluster.profile).functional_level < first_level_of(DeviceKind.PARTITION, is_clustered=True):
-            return comment(f"Windows Server {cluster.profile.title} can't give virtual machines parts of a GPU.")
+            return comment(f"{cluster.profile.product} can't give virtual machines parts of a GPU.")
         divide = f"Set-VMHostPartitionableGpu {on_host(cluster, self.node)} -PartitionCount {self.partitions}"
         node = cluster.nodes.get(self.node)
         if node is not None and (node.gpu_count, node.gpu_name) == (self.count, self.name):

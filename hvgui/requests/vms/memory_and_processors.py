@@ -208,8 +208,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
         scheduling = self.scheduling
         if not 1 <= self.vcpus <= limit:
             text = (
-                f"{vm.name} can't have {self.vcpus} virtual processors. Windows Server {cluster.profile.title} "
-                f"supports 1 to {limit}"
+                f"{vm.name} can't have {self.vcpus} virtual processors. {cluster.profile.product} supports 1 to {limit}"
             )
             is_fewer = limit < cluster.profile.limits.vcpus_per_vm
             yield Problem("vcpus", f"{text} in generation 1." if is_fewer else f"{text}.")

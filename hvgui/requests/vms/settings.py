@@ -551,10 +551,10 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         newest = cluster.profile.vm_version
         if not newest:
-            text = f"Virtual machines on Windows Server {cluster.profile.title} have no configuration version."
+            text = f"Virtual machines on {cluster.profile.product} have no configuration version."
             yield Problem("no-versions", text)
         elif version_of(cluster, vm) >= newest:
-            text = f"{vm.name} already has the newest configuration version of Windows Server {cluster.profile.title}."
+            text = f"{vm.name} already has the newest configuration version of {cluster.profile.product}."
             yield Problem("newest-version", text)
         elif vm.state is not VmState.OFF:
             text = f"Can't update the configuration version of {vm.name} because it's {vm_state_words(cluster, vm)}."
@@ -568,7 +568,7 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
 
     def statements(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.balancing:
-            return comment(f"Windows Server {cluster.profile.title} can't update configuration versions.")
+            return comment(f"{cluster.profile.product} can't update configuration versions.")
         return f"{get_vm(cluster, self.vm)} | Update-VMVersion -Force"
 
 
@@ -594,7 +594,7 @@ class SetCheckpointType(FreeVmRequest, frozen=True, tag="set-checkpoint-type"):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if not capabilities(cluster.profile).features.production_checkpoints:
-            text = f"Windows Server {cluster.profile.title} has standard checkpoints only."
+            text = f"{cluster.profile.product} has standard checkpoints only."
             yield Problem(
                 "no-production", text, "Use a cluster of Windows Server 2016 or later for production checkpoints."
             )
@@ -610,7 +610,7 @@ class SetCheckpointType(FreeVmRequest, frozen=True, tag="set-checkpoint-type"):
 
     def statements(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.production_checkpoints:
-            return comment(f"Windows Server {cluster.profile.title} has standard checkpoints only.")
+            return comment(f"{cluster.profile.product} has standard checkpoints only.")
         return f"{get_vm(cluster, self.vm)} | Set-VM -CheckpointType {CHECKPOINTS_IN_POWERSHELL[self.checkpoints]}"
 
 

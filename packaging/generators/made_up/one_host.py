@@ -57,8 +57,7 @@ def server() -> Json:
 def desktop(build: int = 26100, vm_version: str = "12.0") -> Json:
     """Return DESK1: Windows 11 in a workgroup, with 10 of its 32 GB free. DEV1 and WEB1 run, and TEST1 is off."""
     cpu = Cpu("13th Gen Intel(R) Core(TM) i7-13700", "GenuineIntel", 8)
-    release = RELEASES["2025"]._replace(version=f"10.0.{build}", vm_version=vm_version)
-    host = Host("DESK1", cpu, 32 * GIB, release, sockets=1, updates=("KB5903051",))
+    host = Host("DESK1", cpu, 32 * GIB, RELEASES["2025"], sockets=1, updates=("KB5903051",))
     vms = (
         HostVm("DEV1", 4, 6, "C:"),
         HostVm("WEB1", 2, 4, "D:", is_dynamic=True),
@@ -67,12 +66,13 @@ def desktop(build: int = 26100, vm_version: str = "12.0") -> Json:
     content = _host_inventory(host, "WORKGROUP", vms, {"C:": 500, "D:": 2000})
     entry = content["hosts"][0]
     entry["OperatingSystem"] |= {"Caption": "Microsoft Windows 11 Pro", "InstallationType": "Client"}
-    entry["OperatingSystem"]["OperatingSystemSKU"] = 48
+    entry["OperatingSystem"] |= {"Version": f"10.0.{build}", "OperatingSystemSKU": 48}
     entry["ComputerSystem"]["PartOfDomain"] = False
     entry["Switches"] = [{"Name": "Default Switch", "SwitchType": "Internal", "AllowManagementOS": True}]
     entry["Switches"][0]["NetAdapterNames"] = []
     entry["Adapters"][0]["NetConnectionID"] = "Ethernet"
     for vm in content["vms"]:
+        vm["Version"] = vm_version
         vm["NetworkAdapters"][0]["SwitchName"] = "Default Switch"
     content["samples"][0]["AvailableMemory"] = 10 * GIB
     return content

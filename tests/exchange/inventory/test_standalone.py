@@ -3,17 +3,26 @@
 from __future__ import annotations
 
 import json
+import re
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from hvgui import Lab
-from hvgui.cluster.records.gaps import GapCause, Topic
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import AccessBarrier, GapCause, Topic
+from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
+from hvgui.cluster.rules.knowledge.gaps import gap_remedy
+from hvgui.cluster.rules.misconfigurations import Misconfiguration, corrected, is_misconfigured, misconfigured
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.extent import ReadingExtent
+from hvgui.exchange.inventory.history.incident_logs import excerpt_table
 from hvgui.exchange.inventory.merging.merge import merged_inventory
+from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.lab.incidents.imported_logs import logged_account
 from one_host import desktop, half_read, host_file, host_record, server
 
 Json = dict[str, Any]
@@ -82,3 +91,36 @@ def test_merging_drops_the_fact_when_the_host_has_joined_a_cluster() -> None:
     del joined["standalone"]
     merged = merged_inventory(json.dumps(server()).encode(), json.dumps(joined).encode(), ReadingExtent(cluster=True))
     assert not host_record(json.loads(merged)).is_standalone
+
+
+@pytest.mark.parametrize("barrier", AccessBarrier)
+def test_notes_and_remedies_of_a_half_read_host_speak_of_no_cluster(barrier: AccessBarrier) -> None:
+    inventory = half_read(desktop())
+    inventory["problems"][0]["cause"] = barrier.value
+    inventory["hosts"][0] |= {"Processors": [], "VMHost": {}, "ComputerSystem": {}}
+    imported = read_inventory(Path("host.json"), content=json.dumps(inventory).encode())
+    cluster = Cluster(imported.record)
+    texts = [*map(str, imported.findings), *(gap_remedy(cluster, gap) for gap in cluster.gaps.gaps)]
+    assert [text for text in texts if re.search(r"cluster|\bnode|quorum|migrat", text, re.IGNORECASE)] == []
+
+
+def test_single_node_is_only_misconfigured_if_that_was_simulated() -> None:
+    inventory = server()
+    inventory["hosts"][0]["OperatingSystem"] |= {"SystemDrive": "D:", "CSDVersion": "1", "InstallationType": "Core"}
+    cluster = Cluster(host_record(inventory))
+    (node,) = cluster.nodes.values()
+    assert [kind for kind in Misconfiguration if is_misconfigured(cluster, node, kind)] == []
+    faulty = misconfigured(node, Misconfiguration.SYSTEM_DRIVE)
+    assert is_misconfigured(cluster, faulty, Misconfiguration.SYSTEM_DRIVE)
+    assert corrected(cluster, faulty, Misconfiguration.SYSTEM_DRIVE).system_drive == "C:"
+
+
+@pytest.mark.parametrize(("missing", "is_blind"), [(WindowsLog.CLUSTER, False), (WindowsLog.WORKER, True)])
+def test_host_lacks_no_events_for_lack_of_the_clusters_log(missing: WindowsLog, is_blind: bool) -> None:
+    inventory = server()
+    read_ms = round(1000 * datetime.fromisoformat(inventory["collected"]).timestamp())
+    logs = (LogExcerpt("MILL-HV1", log, read_ms - 86_400_000, read_ms) for log in WindowsLog if log is not missing)
+    inventory["incidentLogs"] = [excerpt_table(excerpt) for excerpt in logs]
+    account = logged_account(Cluster(host_record(inventory)))
+    assert account is not None
+    assert bool(account.blind_spots) is is_blind

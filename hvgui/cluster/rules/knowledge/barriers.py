@@ -21,3 +21,22 @@ CURES = {
         "hasn't been tried on Windows yet."
     ),
 }
+_CURES_FOR_HOST = {
+    # The group isn't known to cover counters, logs or remote access.
+    AccessBarrier.DENIED: (
+        "On the host, start hvgui with Run as administrator, because the group Hyper-V Administrators may not be "
+        "enough for that. From another computer, use an account that is a local administrator of the host."
+    ),
+    AccessBarrier.NO_RPC: (
+        "Allow TCP port 135 and the dynamic RPC ports through the host's firewall, or run hvgui on the host."
+    ),
+    AccessBarrier.NO_REMOTING: (
+        "Allow port 5985 through the host's firewall, and run Enable-PSRemoting there. Or run hvgui on the host."
+    ),
+    AccessBarrier.UNTRUSTED: "Enter a name instead of an IP address. Outside the host's domain, run hvgui on the host.",
+}
+
+
+def cure_of(barrier: AccessBarrier, *, is_standalone: bool) -> str:
+    """Return the cure of a barrier before a cluster, or before a host without one."""
+    return _CURES_FOR_HOST[barrier] if is_standalone else CURES[barrier]

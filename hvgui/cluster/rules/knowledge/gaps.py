@@ -31,7 +31,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Volume
 from hvgui.cluster.records.vms import ReadFault, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS
-from hvgui.cluster.rules.knowledge.barriers import CURES
+from hvgui.cluster.rules.knowledge.barriers import cure_of
 from hvgui.cluster.rules.knowledge.earlier_gaps import earlier_gaps, has_noted_question, with_coded_doubt
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS, SHARE_INSIDE, node_fault_doubts, vm_fault_doubts
 from hvgui.cluster.rules.knowledge.gap_topics import DECIDE_STARTS, TOPICS, About
@@ -75,6 +75,7 @@ _FAULTS_OF_SINGLE_VMS = (Topic.VM_FAULT, Topic.UNSHARED_DISKS, Topic.MISSING_PAR
 _FREE_MEMORY_TOPICS = (Topic.NODE, Topic.NODE_MEMORY, Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY)
 _WHOLE_KIND_PHRASES = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
 _READ_AGAIN = "Read the cluster again as an administrator of all nodes"
+_READ_HOST_AGAIN = "Read the host again as an administrator"
 _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
     Topic.MISSING_PARENTS: "Restore the parent disk, and read the cluster again.",
@@ -159,8 +160,12 @@ def is_of_absent_nodes(cluster: Cluster, gap: FactGap) -> bool:
 def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
     """Return a gap that leaves open how much memory a node has free: of the node itself, or of VMs on it."""
     noted = _noted_gaps(cluster)
+    topics: tuple[Topic, ...] = _FREE_MEMORY_TOPICS
+    if cluster.profile.is_desktop:
+        # No formula says what the other programs of a desktop use.
+        topics += (Topic.HOST_RESERVE,)
     for gap in (*cluster.gaps.gaps, *noted):
-        if gap.topic not in _FREE_MEMORY_TOPICS or gap.cause in (GapCause.NOT_ASKED, GapCause.UNANSWERED):
+        if gap.topic not in topics or gap.cause in (GapCause.NOT_ASKED, GapCause.UNANSWERED):
             continue
         if TOPICS[gap.topic].about is About.NODES:
             if node not in gap.nodes:
@@ -312,6 +317,10 @@ def _is_entered_for(cluster: Cluster, topic: Topic, node: Node) -> bool:
     if topic is Topic.LINK_SPEEDS:
         links = (link for link in cluster.links.values() if link.node == node.id)
         return all(_is_entered(cluster, Input.LINK_SPEED, link) for link in links)
+    if topic is Topic.HOST_RESERVE and cluster.profile.is_desktop:
+        # A poll of a followed desktop measures it too.
+        origin = origin_of(cluster, Input.HOST_RESERVE, node)
+        return origin is not None and not origin.source.is_guess
     return _is_entered(cluster, TOPICS[topic].entered_as, node)
 
 
@@ -421,13 +430,18 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
         return _REMEDIES[gap.topic]
     if _is_of_table(cluster, gap):
         return "Enter the memory in the VM's settings."
+    whole = "host" if cluster.is_standalone else "cluster"
+    read = _READ_HOST_AGAIN if cluster.is_standalone else _READ_AGAIN
     if gap.topic is Topic.UNKNOWN_QUERY and gap.notes and gap.barrier is None:
-        return f"{gap.notes[0].removesuffix('.')}. {_READ_AGAIN}."
-    read = "Read the cluster with the current collector" if gap.cause is GapCause.NOT_ASKED else _READ_AGAIN
+        return f"{gap.notes[0].removesuffix('.')}. {read}."
+    if gap.cause is GapCause.NOT_ASKED:
+        read = f"Read the {whole} with the current collector"
+    if gap.topic is Topic.HOST_RESERVE and gap.cause is GapCause.MISSING and cluster.is_standalone:
+        read = "Read the host again, and let the collector measure its load"
     if gap.barrier is not None:
-        read = f"{CURES[gap.barrier]} Then read the cluster again"
+        read = f"{cure_of(gap.barrier, is_standalone=cluster.is_standalone)} Then read the {whole} again"
     if gap.cause is GapCause.UNCLEAR:
-        read = "Read the cluster again"
+        read = f"Read the {whole} again"
     if gap.cause is GapCause.UNCLEAR and gap.topic is Topic.PROCESSOR_MODELS:
         read = "Try a migration with Compare-VM"
     entry = TOPICS[gap.topic].entry

@@ -149,6 +149,7 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search.add_unusable_values(findings)
     search.add_vm_states()
     search.add_host_needs()
+    search.add_desktop_memory()
     search.add_witness()
     search.add_written_gaps()
     search.add_uncertainties(findings.uncertainties)
@@ -309,7 +310,8 @@ class _GapSearch:
 
     def add_failed_queries(self) -> None:
         """Add a gap for each query that the collector reported as failed."""
-        for problem, message in problem_messages(self._root.quiet_objects("problems")):
+        problems = self._root.quiet_objects("problems")
+        for problem, message in problem_messages(problems, is_standalone=self._cluster.is_standalone):
             note = str(message)
             if message.barrier is not None:
                 self._barriers_by_note[note] = message.barrier
@@ -589,6 +591,11 @@ class _GapSearch:
             self._add(Topic.TPM_CERTIFICATES, missing, _Scope(nodes=nodes))
         if nodes := [node.id for node in cluster.nodes.values() if node.virtual_sans is None]:
             self._add(Topic.VIRTUAL_SANS, missing, _Scope(nodes=nodes))
+
+    def add_desktop_memory(self) -> None:
+        """Add the reserve of a desktop unless it was measured. The formula for servers doesn't hold there."""
+        if self._cluster.profile.is_desktop:
+            self._add(Topic.HOST_RESERVE, GapCause.MISSING, _Scope())
 
     def add_witness(self) -> None:
         """Add the quorum, the state of the witness and the voting node, where the file doesn't give them."""

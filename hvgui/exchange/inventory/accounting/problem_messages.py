@@ -24,7 +24,7 @@ class ProblemMessage(NamedTuple):
         return f"{self.where}: {self.sentences}" if self.where else self.sentences
 
 
-def problem_messages(entries: Iterable[PsObject]) -> Iterator[tuple[PsObject, ProblemMessage]]:
+def problem_messages(entries: Iterable[PsObject], *, is_standalone: bool) -> Iterator[tuple[PsObject, ProblemMessage]]:
     """Yield each problem with its message."""
     problems = list(entries)
     barriers = _barriers_of(problems)
@@ -32,7 +32,7 @@ def problem_messages(entries: Iterable[PsObject]) -> Iterator[tuple[PsObject, Pr
     for problem, barrier in zip(problems, barriers, strict=True):
         if barrier is not None:
             by_barrier.setdefault(barrier, []).append(problem)
-    common = {barrier: _common_message(barrier, caused) for barrier, caused in by_barrier.items()}
+    common = {barrier: _common_message(barrier, caused, is_standalone) for barrier, caused in by_barrier.items()}
     for problem, barrier in zip(problems, barriers, strict=True):
         if barrier is None:
             yield problem, _own_message(problem)
@@ -55,9 +55,9 @@ def _own_message(problem: PsObject) -> ProblemMessage:
     return ProblemMessage(problem.text("where") or problem.where, f"The collector couldn't read this: {sentences}")
 
 
-def _common_message(barrier: AccessBarrier, problems: Sequence[PsObject]) -> str:
+def _common_message(barrier: AccessBarrier, problems: Sequence[PsObject], is_standalone: bool) -> str:
     nodes = sorted(set(filter(None, map(_node_of, problems))))
-    cause, remedy = barrier_sentences(barrier, nodes)
+    cause, remedy = barrier_sentences(barrier, nodes, is_standalone=is_standalone)
     queries = "1 query" if len(problems) == 1 else f"{len(problems):,} queries"
     sentences = [f"{cause}, so {queries} failed."]
     if account := problems[0].text("account"):

@@ -359,7 +359,7 @@ def _report_sources(record: ClusterRecord, findings: Findings) -> None:
         if findings.origin(Input.CPU_LOAD, vm.id) in (_INSTANT, _BELOW_ONE_STEP, _TYPICAL):
             findings.assumed(
                 "The VM's load wasn't measured. What Get-VM showed at one instant, or else a typical load, was "
-                "assumed for the whole week. Read the cluster with the current collector to measure it.",
+                "assumed for the whole week. The current collector measures it.",
                 vm.name,
             )
     if record.vms:

@@ -77,7 +77,7 @@ def _drives_of_host(node: Node, host: PsObject, findings: Findings) -> Iterator[
         if root:
             by_root.setdefault(root.lower(), NodeDrive(node.id, root, *_space_of(entry, findings)))
         else:
-            findings.note(entry.where, "Its path isn't on a drive of the node. It was left out.")
+            findings.note(entry.where, "Its path isn't on a local drive. It was left out.")
     # Earlier collectors read only this, and it stands in if the list of drives has failed.
     system_root = as_root(node.system_drive)
     system_free_bytes = host.child("SystemVolume").size("FreeSpace")

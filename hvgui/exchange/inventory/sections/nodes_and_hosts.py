@@ -21,6 +21,7 @@ from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import Lun, San
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, first_level_of
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.desktops import desktop_profile
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile, profile_named
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA, default_host_reserve_bytes
@@ -53,6 +54,7 @@ _CORE_EDITIONS = frozenset((12, 13, 14, 29, 39, 40, 41, 42))
 _ISOLATED = 1
 _QUARANTINED = 2
 """Flags of StatusInformation, the only property that shows that a node is isolated or quarantined."""
+_DESKTOP = re.compile(r"Windows\s1[01]\b")
 _TRADE_MARKS = re.compile(r"\((?:r|tm|c)\)", re.IGNORECASE)
 
 
@@ -225,20 +227,23 @@ class InventoryNodes:
         installed = _vm_host(host).size("MemoryCapacity") or system.size("TotalPhysicalMemory")
         if installed:
             return installed
-        self._findings.assumed(
+        text = (
             "The node's memory isn't specified. The memory of another node, or the memory that its VMs "
-            "need, was assumed.",
-            name,
+            "need, was assumed."
         )
+        if self.is_standalone:
+            text = "The host's memory isn't specified. The memory that its VMs need was assumed."
+        self._findings.assumed(text, name)
         return 0
 
     def _processor(self, name: str, host: PsObject) -> Processor:
         sockets = list(host.objects("Processors"))
         logical = _vm_host(host).count("LogicalProcessorCount", most=100_000)
         if not sockets:
-            self._findings.assumed(
-                "The node's processors aren't specified. The processors of another node were assumed.", name
-            )
+            text = "The node's processors aren't specified. The processors of another node were assumed."
+            if self.is_standalone:
+                text = "The host's processors aren't specified. Typical ones were assumed."
+            self._findings.assumed(text, name)
             return Processor(_UNKNOWN, "", sockets=1, cores_per_socket=logical or 1, threads_per_core=1, features=())
         first = sockets[0]
         model = " ".join(_TRADE_MARKS.sub("", first.text("Name")).split())
@@ -249,10 +254,11 @@ class InventoryNodes:
             self._findings.came_from(Input.NODE_PROCESSORS, self._ids[short_name(name)], _WITHOUT_THREADS)
         threads = max(1, logical_per_socket // cores)
         self._compare_counts(name, sockets, len(sockets) * cores * threads, logical)
-        self._findings.assumed(
-            "Windows doesn't list processor features. They were inferred from the processor name.",
-            name,
-        )
+        if not self.is_standalone:  # The features only matter when VMs move.
+            self._findings.assumed(
+                "Windows doesn't list processor features. They were inferred from the processor name.",
+                name,
+            )
         features = assumed_features(vendor, model)
         # Windows says "no" once Hyper-V runs, whatever the processor has: the hypervisor hides it.
         reports_slat = first.flag("SecondLevelAddressTranslationExtensions")
@@ -337,7 +343,9 @@ def _assumed_reserve(installed: int) -> int:
     return min(default_host_reserve_bytes(installed), installed // 2)
 
 
-def with_host_reserve(node: Node, host: PsObject | None, sample: PsObject | None, findings: Findings) -> Node:
+def with_host_reserve(
+    node: Node, host: PsObject | None, sample: PsObject | None, profile: Profile, findings: Findings
+) -> Node:
     """Return a node with the memory that it keeps for itself: all that its VMs neither have nor could get."""
     written = None if host is None else host.size("HostReserve")
     if written is not None and written < node.memory_bytes:
@@ -354,6 +362,10 @@ def with_host_reserve(node: Node, host: PsObject | None, sample: PsObject | None
             Topic.HOST_RESERVE, node.name, "The memory that it has left for VMs doesn't fit its size, and was ignored."
         )
     findings.came_from(Input.HOST_RESERVE, node.id, ASSUMED_HOST_RESERVE)
+    if profile.is_desktop:
+        text = f"Its free memory wasn't measured. On {profile.product}, other programs can use any amount of it."
+        findings.missing(node.name, text)
+        return node
     findings.assumed(
         f"The memory that the host keeps for itself wasn't measured. {HOST_RESERVE_FORMULA} was assumed, which is "
         "Microsoft's formula for an earlier release.",
@@ -462,6 +474,20 @@ def profile_of(
         Topic.NODE_WINDOWS,
     )
     return profile
+
+
+def with_desktop(profile: Profile, nodes: InventoryNodes, vm_version: float) -> Profile:
+    """Return the platform of a standalone host that runs Windows 10 or 11, and any other unchanged."""
+    if not nodes.is_standalone or not nodes.hosts:
+        return profile
+    (host,) = nodes.hosts.values()
+    system = host.child("OperatingSystem")
+    build = _build(system.text("Version"))
+    # The type comes from the registry, which an account may not be allowed to read.
+    is_desktop = system.text("InstallationType").lower() == "client" or _DESKTOP.search(system.text("Caption"))
+    if build is None or not is_desktop:
+        return profile
+    return desktop_profile(profile, build, vm_version)
 
 
 def _build(version: str) -> int | None:

@@ -53,9 +53,9 @@ def logical_text(cluster: Cluster, node: Node) -> str:
     if not limits.windows_logical_processors:
         most = limits.logical_processors
         return tr(
-            "{shape}. Windows Server {profile} supports up to {most}",
+            "{shape}. {product} supports up to {most}",
             shape=shape,
-            profile=cluster.profile.title,
+            product=cluster.profile.product,
             most=most,
         )
     return tr(

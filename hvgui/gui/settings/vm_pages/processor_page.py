@@ -94,8 +94,7 @@ class ProcessorPage(VmPage):
         cluster = self.cluster
         if cluster.profile.features.rescales_dynamic_processors:
             return self.fixed()
-        release = cluster.profile.title
-        return tr("Windows Server {release} always limits the guest to the minimum feature set.", release=release)
+        return tr("{product} always limits the guest to the minimum feature set.", product=cluster.profile.product)
 
     def _hidden(self) -> str:
         vm = replace(self.first, minimum_features=self.minimum.of(self.first))

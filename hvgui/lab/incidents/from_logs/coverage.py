@@ -44,7 +44,10 @@ class UnreadSpan(NamedTuple):
 class LogCoverage:
     """The times of all excerpts, joined."""
 
-    def __init__(self, spans: Sequence[ReadSpan]) -> None:
+    def __init__(self, spans: Sequence[ReadSpan], *, is_standalone: bool = False) -> None:
+        # A host without a cluster doesn't have the cluster's log, so nothing of that is missing.
+        self._logs = [log for log in WindowsLog if not (is_standalone and log is WindowsLog.CLUSTER)]
+        self._needed_logs = [log for log in NEEDED_LOGS if log in self._logs]
         self.from_ms = min(span.from_ms for span in spans)
         self.until_ms = max(span.until_ms for span in spans)
         self._read: dict[tuple[str, WindowsLog], list[ReadSpan]] = defaultdict(list)
@@ -58,8 +61,8 @@ class LogCoverage:
 
     def _last_complete_time(self, node: str) -> tuple[int, int]:
         """Return the beginning and end of the latest time for which all needed logs of a node were read."""
-        last_spans = [span for log in NEEDED_LOGS for span in self._read.get((node, log), [])[-1:]]
-        if len(last_spans) < len(NEEDED_LOGS):
+        last_spans = [span for log in self._needed_logs for span in self._read.get((node, log), [])[-1:]]
+        if len(last_spans) < len(self._needed_logs):
             return _NO_TIME
         return max(span.from_ms for span in last_spans), min(span.until_ms for span in last_spans)
 
@@ -78,7 +81,8 @@ class LogCoverage:
         for node in nodes:
             complete_from_ms, complete_until_ms = self._complete_ms.get(node, _NO_TIME)
             if from_ms < complete_from_ms or until_ms > complete_until_ms:
-                spans = [span for log in NEEDED_LOGS for span in self._unread_of_log(node, log, from_ms, until_ms)]
+                logs = self._needed_logs
+                spans = [span for log in logs for span in self._unread_of_log(node, log, from_ms, until_ms)]
                 missing += _joined(spans)
         return missing
 
@@ -86,7 +90,7 @@ class LogCoverage:
         """Return the gaps of all logs in the whole time. One at the very start only counts if a limit has cut it."""
         missing = []
         for node in nodes:
-            spans = [span for log in WindowsLog for span in self._unread_of_whole_time(node, log)]
+            spans = [span for log in self._logs for span in self._unread_of_whole_time(node, log)]
             missing += _joined(spans)
         return missing
 

@@ -36,7 +36,8 @@ class JoinedLogs:
             if ahead_ms:
                 for entry in self.by_node[node]:
                     entry.time_ms -= ahead_ms
-        self.coverage = LogCoverage([self._corrected(span) for span in spans])
+        is_standalone = cluster is not None and cluster.is_standalone
+        self.coverage = LogCoverage([self._corrected(span) for span in spans], is_standalone=is_standalone)
         self.entries = sorted(chain.from_iterable(self.by_node.values()), key=BY_TIME)
         self._by_sign: dict[Sign, list[LogEntry]] = defaultdict(list)
         for entry in self.entries:

@@ -334,5 +334,5 @@ def free_name(cluster: Cluster) -> str:
 
 def _system_of(cluster: Cluster) -> str:
     """Return the guest operating system of the platform's own release."""
-    own = f"Windows Server {cluster.profile.title}"
+    own = cluster.profile.product
     return own if own in SYSTEMS else "Windows Server 2008 R2"

@@ -1,0 +1,88 @@
+"""Windows 10 and 11 aren't servers: their VM versions, their free memory, and their automatic checkpoints."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.sources import Input, Origin, Source
+from hvgui.cluster.rules.knowledge.sources import with_origin
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory
+from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.lab.health.check import first_look
+from hvgui.requests.core.problems import NOT_READ
+from hvgui.requests.vms.lifecycle import StartVm
+from one_host import desktop, host_file, host_record, server
+
+Json = dict[str, Any]
+
+
+def codes_of_start(record: ClusterRecord) -> list[str]:
+    (vm,) = [vm for vm in record.vms if vm.name == "TEST1"]
+    return [problem.code for problem in StartVm(vm.id).check(Cluster(record))]
+
+
+def copies_of(inventory: Json, folder: Path) -> list[ClusterRecord]:
+    """Return its record, and those of its exported and its anonymized copy."""
+    record = host_record(inventory)
+    anonymous, _ = anonymize_inventory(host_file(folder, inventory))
+    return [record, host_record(inventory_of(record)), host_record(json.loads(anonymous))]
+
+
+@pytest.mark.parametrize(
+    ("build", "product", "newest"),
+    [(19045, "Windows 10", 9.2), (22000, "Windows 11", 10.0), (22631, "Windows 11", 11.0), (26200, "Windows 11", 12.0)],
+)
+def test_desktop_runs_the_versions_of_its_build(build: int, product: str, newest: float, tmp_path: Path) -> None:
+    records = copies_of(desktop(build, str(newest)), tmp_path)
+    assert {(record.profile.product, record.profile.vm_version) for record in records} == {(product, newest)}
+    assert codes_of_start(records[0]) == []
+    assert "vm-version" in codes_of_start(host_record(desktop(build, str(newest + 1))))
+
+
+def test_desktop_of_an_unknown_build_runs_its_own_vms() -> None:
+    assert codes_of_start(host_record(desktop(28000, "13.0"))) == []
+
+
+def test_desktop_is_known_by_its_name_if_the_registry_was_not_read() -> None:
+    inventory = desktop()
+    inventory["hosts"][0]["OperatingSystem"]["InstallationType"] = None
+    assert host_record(inventory).profile.is_desktop
+    assert host_record(server()).profile.product == "Windows Server 2022"
+
+
+def test_free_memory_of_a_desktop_is_unknown_until_it_is_measured() -> None:
+    unmeasured = host_record(desktop() | {"samples": []})
+    assert codes_of_start(unmeasured) == [NOT_READ]
+    assert codes_of_start(host_record(inventory_of(unmeasured))) == [NOT_READ]
+    polled = with_origin(unmeasured.sources, Input.HOST_RESERVE, unmeasured.nodes, Origin(Source.MEASURED))
+    assert codes_of_start(replace(unmeasured, sources=polled)) == []
+    assert codes_of_start(host_record(server() | {"samples": []})) == []
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("is_automatic", "grown_gib", "is_finding"), [(True, 2, False), (False, 2, True), (True, 110, True)]
+)
+def test_only_the_size_of_an_automatic_checkpoint_is_a_finding(
+    is_automatic: bool, grown_gib: int, is_finding: bool, tmp_path: Path
+) -> None:
+    inventory = desktop()
+    vm = inventory["vms"][1]
+    (base,) = vm["HardDrives"]
+    guid = "0e0e0e0e-1111-4222-8333-000000000001"
+    checkpoint = {"Name": "Eins", "Id": guid, "CreationTime": "2026-06-01T08:00:00Z", "HardDrives": [base]}
+    top = {"Path": base["Path"].replace(".vhdx", f"_{guid}.avhdx"), "ParentPath": base["Path"]}
+    vm["Checkpoints"] = [checkpoint | {"IsAutomaticCheckpoint": is_automatic}]
+    vm["HardDrives"] = [base | top | {"VhdType": "Differencing", "FileSize": grown_gib * GIB}]
+    vm["ParentSnapshotId"] = guid
+    for record in copies_of(inventory, tmp_path):
+        kinds = [finding.kind for finding in first_look(Cluster(record)).findings]
+        assert ("old-checkpoint" in kinds) is is_finding
