@@ -297,7 +297,7 @@ def add_collect_arguments(parser: argparse.ArgumentParser) -> None:
         "--examples",
         type=Path,
         metavar="FOLDER",
-        help="save the sample inherited-cluster and a bad night there as inventories, instead of reading a cluster",
+        help="save inventories of the sample inherited-cluster, a bad night and one host there, instead of reading",
     )
     parser.set_defaults(run=run_collect)
 

@@ -38,12 +38,13 @@ def small_server(**of_vm: object) -> Json:
 
 READ = {
     "desktop": Case(desktop(), options="-SampleSeconds 0"),
-    "own-full-name": Case(small_server(), name="MILL-HV1.millbrook.example"),
+    "own-full-name": Case(small_server(), name="MILL-HV1.millbrook.example", options=f"{QUICK} -InParts"),
     "by-name": Case(small_server(), name="mill-hv1.millbrook.example", at="ADMIN1"),
     "without-vms": Case(server() | {"vms": []}),
     "disabled": Case(small_server(), "cluster-disabled"),
     "with-tools": Case(small_server(), cluster_error="ClusterAccessDenied"),
 }
+ONE_VM = Case(server(), options=f"-OnlyNode MILL-HV1 -OnlyVms {server()['vms'][1]['Id']}")
 STOPPED = {
     "stopped": (Case(server(), "cluster-stopped"), NO_CLUSTER_READ),
     "disabled-but-clustered": (Case(small_server(IsClustered=True), "cluster-disabled"), NO_CLUSTER_READ),
@@ -62,7 +63,7 @@ STOPPED = {
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Has a folder for each case, with the exit code and perhaps an inventory. One PowerShell runs them all."""
     folder = tmp_path_factory.mktemp("hosts")
-    cases = READ | {name: case for name, (case, _) in STOPPED.items()}
+    cases = READ | {"one-vm": ONE_VM} | {name: case for name, (case, _) in STOPPED.items()}
     lines = [f". '{HOST_STAND_INS}'"]
     # The function stays defined, so these come last.
     for name, case in sorted(cases.items(), key=lambda item: item[1].cluster_error):
@@ -103,6 +104,15 @@ def test_nothing_is_written_unless_it_is_a_host_and_its_vms_were_read(name: str,
 def test_no_sign_in_follows_a_refused_one(folder: Path) -> None:
     assert protocols_used(folder / "cluster-refused") == []
     assert protocols_used(folder / "refused") == ["RPC"]
+
+
+@pytest.mark.thorough
+@needs_powershell
+def test_every_part_for_following_has_the_fact(folder: Path) -> None:
+    paths = [*sorted((folder / "own-full-name").glob("read.json.*")), folder / "one-vm" / "read.json"]
+    parts = [json.loads(path.read_bytes()) for path in paths]
+    assert [(part["standalone"], len(part["vms"])) for part in parts] == [(True, 0), (True, 1), (True, 1)]
+    assert set(protocols_used(folder / "one-vm")) == {"Local"}
 
 
 def test_missing_rights_and_missing_hyper_v_have_their_own_remedies() -> None:

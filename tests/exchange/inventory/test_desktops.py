@@ -7,16 +7,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.sources import Input, Origin, Source
-from hvgui.cluster.rules.knowledge.sources import with_origin
-from hvgui.cluster.values.units import GIB
+from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.exchange.recording.live_readings import LightReading, MeasuredLoads, NodeReading
 from hvgui.lab.health.check import first_look
+from hvgui.lab.importing.polled_memory import with_polled_memory
 from hvgui.requests.core.problems import NOT_READ
 from hvgui.requests.vms.lifecycle import StartVm
 from one_host import desktop, host_file, host_record, server
@@ -62,8 +61,11 @@ def test_free_memory_of_a_desktop_is_unknown_until_it_is_measured() -> None:
     unmeasured = host_record(desktop() | {"samples": []})
     assert codes_of_start(unmeasured) == [NOT_READ]
     assert codes_of_start(host_record(inventory_of(unmeasured))) == [NOT_READ]
-    polled = with_origin(unmeasured.sources, Input.HOST_RESERVE, unmeasured.nodes, Origin(Source.MEASURED))
-    assert codes_of_start(replace(unmeasured, sources=polled)) == []
+    # A poll measures it, even if it happens to find what the formula gives.
+    loads = MeasuredLoads.unknown(1, 0)
+    loads.node_free_bytes[0] = Cluster(unmeasured).free_bytes_on(unmeasured.nodes[0].id) - MIB
+    reading = LightReading(0, (NodeReading("DESK1"),), (), loads)
+    assert codes_of_start(with_polled_memory(unmeasured, reading)) == []
     assert codes_of_start(host_record(server() | {"samples": []})) == []
 
 
