@@ -109,7 +109,8 @@ class ConfirmStep(QuestionDialog):
         self.copy_button = CopyPowerShellButton(self)
         self.buttons.put_left(self.copy_button)
         # As large as it will be, so that no button moves under the pointer when the forecast arrives.
-        lines = 38 if self.field or self._wanted.companions else 34
+        has_more_lines = self.field or self._wanted.companions or self._kind.settings_topics
+        lines = 38 if has_more_lines else 34
         self.resize(round(_WIDTH * text_scale(self)), lines * self.fontMetrics().lineSpacing())
         shrink_to_screen(self)
 
