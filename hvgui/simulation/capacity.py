@@ -44,6 +44,8 @@ from hvgui.simulation.records import Records, as_html, as_text
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
+_RESOURCE_HEADINGS = ("Resource", "Used", "Limit", "Lasts until", "Range")
+
 
 class LabRoom(msgspec.Struct, frozen=True):
     """How many more VMs fit. These are also the keys in the JSON of `hvgui capacity`, as are those below."""
@@ -122,7 +124,7 @@ class LabCapacity:
         self.room: LabRoom = _room(record.room) if record.room else LabRoom(0, "other", why=record.room_sentence)
         self.resources: tuple[LabResource, ...] = tuple(map(_resource, record.resources))
         self.options: tuple[LabOption, ...] = tuple(map(_option, options))
-        """The cluster as it is comes first."""
+        """The cluster as it is comes first. A standalone host has none."""
         self.oversized: tuple[OversizedVm, ...] = record.right_sizing.vms
         self.licenses: CoreLicenses = record.licenses
         details = (detail for detail in record.answer.details if detail.link == RESTS_ON)
@@ -146,15 +148,21 @@ class LabCapacity:
             for note in (option.refused, *option.notes)
             if note and note not in record.answer.text
         ]
+        table = as_text(_RESOURCE_HEADINGS, dates, len(dates))
+        if not self._options:  # A standalone host has none, and its answer is the room.
+            return "\n\n".join((record.answer.text, record.right_sizing.sentence, table))
         parts = (
             record.answer.text,
             f"{record.room_sentence}\n{record.right_sizing.sentence}",
-            as_text(("Resource", "Used", "Limit", "Lasts until", "Range"), dates, len(dates)),
+            table,
             "\n".join((as_text(OPTION_HEADINGS, rows, len(rows)), *notes)),
         )
         return "\n\n".join(parts)
 
     def _repr_html_(self) -> str:
+        if not self._options:
+            dates = [_resource_row(resource) for resource in self._record.resources]
+            return as_html(_RESOURCE_HEADINGS, dates, len(dates), self.verdict)
         rows = [option.cells for option in self._options]
         return as_html(OPTION_HEADINGS, rows, len(rows), f"{self.verdict} {self._record.room_sentence}")
 

@@ -41,11 +41,11 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
               cluster, collected, verdict, rating (good, warning, bad), checked, not_checked, assumed, sources
               findings: list of severity (critical, warning, info), title, consequence, objects (names), fix, key,
                 can_fix, accepted, note, is_new, vms_affected, days_left, details, questions (failover, drain, quorum,
-                storage, site, space); worst first, accepted ones last
+                storage, site, space, start); worst first, accepted ones last
               only_in_lab: the real cluster's findings that are gone only in the lab: list of severity, title,
                 consequence, key, is_milder, is_later. They count for rating, but not for rating_in_lab
               cards: list of key, question, rating (also unknown), answer, detail
-              node_failure: the verdict of the first card, as in every other command
+              node_failure: the verdict of the first card, as in every other command; null for a standalone host
               since: collected, summary, new and gone (titles of findings), changes; null without an earlier reading
             Nothing is changed in a lab.
 

@@ -58,6 +58,8 @@ def health_html(
         only_in_lab=report.only_in_lab,
         created=_format_day(created or datetime.now().astimezone().date()),
         origin=_origin(report, is_as_read=is_as_read),
+        subject=_subject(report),
+        drives=list(_host_drives(cluster)),
         accepted=[finding for finding in report.findings if finding.is_accepted],
         sources=list(_sources(cluster)),
         facts=_facts(cluster),
@@ -77,6 +79,10 @@ def _answer(report: HealthReport, *, is_as_read: bool) -> str:
     return report.verdict
 
 
+def _subject(report: HealthReport) -> str:
+    return "host" if report.is_standalone else "cluster"
+
+
 def _format_day(day: date) -> str:
     return f"{day.day} {_MONTHS.split()[day.month - 1]} {day.year}"
 
@@ -84,14 +90,17 @@ def _format_day(day: date) -> str:
 def _origin(report: HealthReport, *, is_as_read: bool) -> str:
     """Say what the report describes. Its reader must not take a fix that was tried in a lab for a real one."""
     clock = format_clock(report.time_ns)
+    subject = _subject(report)
     try:
         read = datetime.fromisoformat(report.collected)
     except ValueError:
-        return f"It describes a simulated cluster at lab time {clock}."
+        return f"It describes a simulated {subject} at lab time {clock}."
     when = f"{_format_day(read)} at {read:%H:%M}"
     if is_as_read:
-        return f"The cluster was read on {when}."
-    return f"It describes a lab of the cluster as read on {when}, with any changes tried there until lab time {clock}."
+        return f"The {subject} was read on {when}."
+    return (
+        f"It describes a lab of the {subject} as read on {when}, with any changes tried there until lab time {clock}."
+    )
 
 
 def _sources(cluster: Cluster) -> Iterator[tuple[str, list[tuple[str, bool]]]]:
@@ -110,15 +119,19 @@ def free_bytes_of(volume: Volume) -> int:
 
 
 def _facts(cluster: Cluster) -> Sequence[tuple[str, str]]:
-    quorum = quorum_status(cluster)
     vms = cluster.vms.values()
     members = [node for node in cluster.nodes.values() if node.is_member]
     running = sum(vm.is_running for vm in vms)
+    vm_count = ("Virtual machines", f"{running:,} of {len(vms):,} running")
+    platform = ("Platform", platform_product(cluster))
+    if cluster.is_standalone:
+        return platform, ("Domain", cluster.domain), vm_count
+    quorum = quorum_status(cluster)
     return (
-        ("Platform", platform_product(cluster)),
+        platform,
         ("Domain", cluster.domain),
         ("Nodes", f"{sum(node.is_up for node in members)} of {len(members)} up"),
-        ("Virtual machines", f"{running:,} of {len(vms):,} running"),
+        vm_count,
         ("Quorum", f"{label(quorum.model)}: {quorum.tally}"),
     )
 
@@ -144,6 +157,14 @@ def _volumes(cluster: Cluster) -> Iterator[Cells]:
         )
         size = with_mark(format_bytes(volume.size_bytes), cluster, volume, Input.VOLUME_SIZE)
         yield (volume.name, node_name(cluster, volume.coordinator), free, size)
+
+
+def _host_drives(cluster: Cluster) -> Iterator[Cells]:
+    if not cluster.is_standalone:
+        return
+    for drive in sorted(cluster.node_drives.values(), key=lambda drive: drive.key):
+        sizes = (drive.free_bytes, drive.size_bytes)
+        yield (drive.name, *("Not read" if size is None else format_bytes(size) for size in sizes))
 
 
 class PoolSection(NamedTuple):

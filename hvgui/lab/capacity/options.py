@@ -52,6 +52,7 @@ from hvgui.requests.capacity_options import (
     ShrinkOption,
     StorageOption,
 )
+from hvgui.requests.core.problems import no_cluster_problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.random_failures import StopChaos
 from hvgui.requests.verdicts.failures import FailureVerdicts
@@ -182,6 +183,8 @@ def _all_wishes(cluster: Cluster, wishes: Sequence[OptionWish]) -> list[OptionWi
     """Return what each row is for. None stands for the cluster as it is. Raises CapacityError."""
     for wish in wishes:
         check_wish(cluster, wish)
+    if cluster.is_standalone:
+        return []
     return list(dict.fromkeys((None, *usual_wishes(cluster), *wishes)))
 
 
@@ -196,6 +199,8 @@ def _with_full_volume(row: CapacityOption, as_it_is: CapacityOption, months: int
 
 def check_wish(cluster: Cluster, wish: OptionWish) -> None:
     """Raise CapacityError if an option makes no sense in any state of the cluster."""
+    if cluster.is_standalone:
+        raise CapacityError(no_cluster_problem(cluster, "Comparing options").message)
     max_nodes = cluster.profile.limits.nodes
     if isinstance(wish, NodesOption | ReplacementOption) and not 0 <= wish.count <= max_nodes:
         raise CapacityError(f"Enter up to {max_nodes} nodes, which is the maximum on {cluster.profile.product}.")

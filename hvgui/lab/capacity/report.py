@@ -7,7 +7,8 @@ adjust it: to today's verdict on a failure, to storage that is full earlier, and
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from datetime import date
 from functools import partial
 from typing import NamedTuple
 
@@ -43,13 +44,14 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_percent
+from hvgui.lab.capacity.host_room import host_resources, host_room, host_room_sentence
 from hvgui.lab.capacity.resources import ResourceFinder, first_to_run_out, today_in
 from hvgui.lab.capacity.returning_vms import returning_vms
 from hvgui.lab.capacity.right_sizing import right_sizing
 from hvgui.lab.capacity.waiting_replicas import replica_remarks
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.checks.memory_checks import MIN_BYTES
-from hvgui.requests.core.problems import capitalized
+from hvgui.requests.core.problems import capitalized, no_cluster_problem
 from hvgui.requests.failover_rules.usual_peak import has_real_loads
 from hvgui.requests.verdicts.failure_text import (
     state_each_node,
@@ -57,6 +59,7 @@ from hvgui.requests.verdicts.failure_text import (
     state_failure,
 )
 from hvgui.requests.verdicts.failures import FailureVerdicts
+from hvgui.requests.verdicts.host_statements import drive_verdict, memory_doubts
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 
 MAX_GROWTH_PERCENT = 1_000
@@ -102,6 +105,8 @@ def completed(cluster: Cluster, time_ns: int, question: CapacityQuestion) -> Cap
         raise CapacityError(f"Enter a growth of 0 to {MAX_GROWTH_PERCENT:,} percent a year.")
     if not 1 <= question.months <= MAX_MONTHS:
         raise CapacityError(f"Enter 1 to {MAX_MONTHS} months for how long the cluster should last.")
+    if cluster.is_standalone and question.spare_for is not SpareFor.NODE:
+        raise CapacityError(no_cluster_problem(cluster, "Spare capacity for a failure").message)
     like = most_common_vm(cluster) if question.like is None else question.like
     return replace(question, like=like, today=today_in(cluster, time_ns, question))
 
@@ -115,6 +120,8 @@ def capacity_report(
     """Return the report, without the options. `pause` may raise an exception to cancel. Raises CapacityError."""
     question = completed(cluster, time_ns, question)
     today = today_in(cluster, time_ns, question)
+    if cluster.is_standalone:
+        return _host_report(cluster, question, today)
     finder = ResourceFinder(cluster, question, today)
     counter = finder.counter_for(cluster, pause)
     resources = finder.all_of(counter)
@@ -155,6 +162,93 @@ def capacity_report(
         node_failure=node_failure,
         verdict=verdict,
     )
+
+
+# A standalone host
+
+
+def _host_report(cluster: Cluster, question: CapacityQuestion, today: date) -> CapacityReport:
+    """Return the report on a host's memory and drives. It keeps nothing spare, so the room leads the answer."""
+    resources = host_resources(cluster, question, today)
+    room = None if question.like is None else host_room(cluster, question.like)
+    sentence = room_sentence(None, question.spare_for) if room is None else host_room_sentence(room)
+    runway, first = first_to_run_out(resources, today)
+    sizing = right_sizing(cluster)
+    details = (
+        Detail(OVERSIZED, tuple(_oversized_lines(sizing))),
+        Detail(RESTS_ON, tuple(_host_basis_lines(cluster, question, resources, room))),
+    )
+    remarks = list(_host_remarks(cluster, question, resources))
+    troubles = [remark for remark in remarks if remark.rating.is_trouble]
+    answer = brief_of(sentence, _rating_of_room(room), troubles, details)
+    # That no date is known doesn't put today's room in doubt.
+    answer = replace(answer, remarks=(*answer.remarks, *(remark for remark in remarks if remark not in troubles)))
+    memory, storage, *drives = resources
+    fullest = max(drives, key=lambda drive: drive.share, default=None)
+    ending = "" if fullest is None else f". The fullest drive: {fullest.name} ({100 * fullest.share:.0f} %)"
+    memory_card = _filled_card(
+        CapacityCard("memory", "Memory", Rating.UNKNOWN, "", 0.0, "", memory), "", question.months
+    )
+    blank_card = CapacityCard("storage", "Storage", Rating.UNKNOWN, "", 0.0, "", storage)
+    storage_card = _filled_card(blank_card, ending, question.months)
+    if fullest is not None and fullest.share >= NEARLY_FULL:
+        storage_card = replace(storage_card, rating=worst_rating(storage_card.rating, Rating.WARNING))
+    return CapacityReport(
+        cluster=cluster.name,
+        question=question,
+        today=today,
+        answer=answer,
+        runway=runway,
+        limited_by=None if first is None else first.limited_by,
+        cards=(memory_card, storage_card),
+        resources=resources,
+        room=room,
+        room_sentence=sentence,
+        right_sizing=sizing,
+        licenses=core_licenses(cluster),
+    )
+
+
+def _rating_of_room(room: VmRoom | None) -> Rating:
+    if room is None or not room.is_known or room.is_assumed:
+        return Rating.UNKNOWN
+    if not room.vms:
+        return Rating.WARNING
+    return Rating.UNKNOWN if room.doubts or room.is_size_assumed else Rating.GOOD
+
+
+def _host_remarks(
+    cluster: Cluster, question: CapacityQuestion, resources: Sequence[CapacityResource]
+) -> Iterator[Remark]:
+    for gap in memory_doubts(cluster)[:1]:
+        yield Remark(Rating.UNKNOWN, f"{capitalized(gap_clause(cluster, gap))}. {gap_remedy(cluster, gap)}")
+    drives = drive_verdict(cluster)
+    if drives.rating is not Rating.GOOD:
+        yield Remark(drives.rating, drives.sentence)
+    for resource in resources:
+        runway = resource.runway
+        if resource.kind != "storage" and runway.until is not None and not runway.is_over:
+            text = f"{resource.label} will be full by {_with_range(runway)}."
+            yield Remark(runway.rating(question.months), text)
+    if question.growth_percent is None:
+        undated = "the drives fill" if resources[0].has_growth else "the use grows"
+        yield Remark(
+            Rating.UNKNOWN, f"It isn't known how fast {undated}. Enter a growth for dates.", TOO_LITTLE_HISTORY
+        )
+    yield from replica_remarks(cluster)
+
+
+def _host_basis_lines(
+    cluster: Cluster, question: CapacityQuestion, resources: Sequence[CapacityResource], room: VmRoom | None
+) -> Iterator[str]:
+    yield from _growth_lines(question, resources)
+    if room is not None:
+        yield f"Assumed: each new VM has {room.size_text} and static memory."
+        yield "New VMs go to the drives that have disks of VMs, until those are nearly full."
+    if any(has_assumed_reserve(node) for node in cluster.nodes.values()):
+        yield f"Assumed: the host keeps {HOST_RESERVE_FORMULA} for itself."
+    yield from _stopped_vm_lines(cluster, ())
+    yield "Not checked: processor, disk and network load."
 
 
 # Adjusting the answer
@@ -595,15 +689,26 @@ def _trend_lines(resources: Sequence[CapacityResource]) -> Iterator[str]:
             yield f"{resource.label}: {sign}{yearly} a year, estimated from {trend.basis}."
 
 
-def _basis_lines(
-    cluster: Cluster, question: CapacityQuestion, resources: Sequence[CapacityResource], room: VmRoom | None
-) -> Iterator[str]:
+def _growth_lines(question: CapacityQuestion, resources: Sequence[CapacityResource]) -> Iterator[str]:
     if question.growth_percent is not None:
         yield f"Assumed: everything grows by {question.growth_percent:g} % a year, as you entered."
     else:
         yield from _trend_lines(resources)
     if any(resource.trend is not None and resource.trend.source == "readings" for resource in resources):
         yield "Not checked: peaks between the readings."
+
+
+def _stopped_vm_lines(cluster: Cluster, returning: Collection[VmId]) -> Iterator[str]:
+    stopped = (vm for vm in cluster.vms.values() if vm.can_run and not vm.state.holds_memory)
+    if off := sum(vm.id not in returning for vm in stopped):
+        vms = "VM that is" if off == 1 else "VMs that are"
+        yield f"Not counted: the memory and processors of {off:,} {vms} off."
+
+
+def _basis_lines(
+    cluster: Cluster, question: CapacityQuestion, resources: Sequence[CapacityResource], room: VmRoom | None
+) -> Iterator[str]:
+    yield from _growth_lines(question, resources)
     if room is not None:
         load = f"the processor load of {room.name}" if room.name else "the average processor load"
         yield f"Assumed: each new VM has {room.size.text}, static memory and {load}."
@@ -622,8 +727,5 @@ def _basis_lines(
     if returning:
         vms = "VM that is" if len(returning) == 1 else "VMs that are"
         yield f"Counted as running: {len(returning):,} {vms} down, but meant to run."
-    stopped = (vm for vm in cluster.vms.values() if vm.can_run and not vm.state.holds_memory)
-    if off := sum(vm.id not in returning for vm in stopped):
-        vms = "VM that is" if off == 1 else "VMs that are"
-        yield f"Not counted: the memory and processors of {off:,} {vms} off."
+    yield from _stopped_vm_lines(cluster, returning)
     yield "Not checked: disk and network load, and VMs that aren't clustered, which stay offline with their node."

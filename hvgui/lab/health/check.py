@@ -23,7 +23,7 @@ from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidationReport
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
-from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS
+from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, is_looked_for
 from hvgui.cluster.rules.knowledge.gaps import doubts, questions_asked
 from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.vm_hardware import is_imported
@@ -46,6 +46,7 @@ from hvgui.lab.health.findings.present import present_findings, symptom_keys, vm
 from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
 from hvgui.lab.health.findings.space import space_findings
+from hvgui.lab.health.findings.standalone import host_cards, host_findings
 from hvgui.lab.health.findings.validated import validated_findings
 from hvgui.lab.health.findings.votes_and_witness import quorum_findings
 from hvgui.lab.health.logged_outages import with_lost_nodes, with_outages
@@ -67,6 +68,9 @@ from hvgui.requests.health.report import HealthFinding, HealthReport
 
 Progress = Callable[[float], None]
 """Gets the share that is done. It may raise an exception to cancel."""
+
+_Finders = dict[str, Callable[[], Iterable[HealthFinding]]]
+"""Functions that look for findings, each under one of its kinds: if it has any that hosts have too, one of those."""
 
 _MAX_DRIVE_TRIALS = 4
 _REAL_FIRST_LOOK_CACHE = RealFindings()
@@ -137,6 +141,9 @@ def _simulate_failures(world: World, on_progress: Progress) -> HealthEvidence:
     """Return the evidence with the simulated failures of all nodes and some drives, and a simulated patch night."""
     cluster = world.cluster
     evidence = HealthEvidence(cluster, world.now_ns, is_complete=True)
+    if cluster.is_standalone:
+        evidence.pause = partial(on_progress, 0.0)
+        return evidence  # Its verdicts need no simulation.
     crashes = [WhatIfCase(WhatIfKind.CRASH, (node.id,)) for node in evidence.up]
     cases = [*crashes, *_drive_cases(cluster)]
     has_night = len(cluster.vms) <= MAX_VMS_OF_NIGHT
@@ -192,7 +199,11 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return one finding for each cause, the worst first."""
     findings = _own_findings(evidence)
     # These stand in where no other finding explains a problem.
-    findings += [*night_findings(evidence, findings), *validated_findings(evidence, findings)]
+    finders: _Finders = {
+        "patch-night": partial(night_findings, evidence, findings),
+        "validate:network.configuration": partial(validated_findings, evidence, findings),
+    }
+    findings += _found_by(evidence.cluster, finders)
     findings = list(with_questions(evidence.cluster, findings))
     # Among findings of the same rank, the one about a VM of higher priority comes first.
     by_priority = sorted(
@@ -201,32 +212,43 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     return sorted(by_priority, key=_sort_key)
 
 
+def _found_by(cluster: Cluster, finders: _Finders) -> list[HealthFinding]:
+    """Return the findings of those finders whose checks are made in this cluster. The others aren't called."""
+    return [finding for kind, find in finders.items() if is_looked_for(cluster, kind) for finding in find()]
+
+
 def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return the findings that need neither a patch night nor Validate, without those that another one covers."""
-    bound = [*bound_vm_findings(evidence), *own_share_findings(evidence.cluster)]
+    cluster = evidence.cluster
+    binding: _Finders = {
+        "missing-iso": partial(bound_vm_findings, evidence),
+        "share-on-node": partial(own_share_findings, cluster),
+    }
+    bound = _found_by(cluster, binding)
     # VMs that can't fail over for a cause with its own finding aren't counted again as a lack of capacity.
     objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
     explained = {VmId(thing.id) for thing in objects if thing.kind == "vm"}
     explained |= vms_without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
     explained |= vms_with(evidence.cluster, BadState.SWITCH_UNKNOWN)
     grouped_faults = open_fault_findings(evidence.cluster, are_grouped=True)
-    findings = [
-        *present_findings(evidence, explained),
-        *space_findings(evidence),
-        *replication_findings(evidence.cluster),
-        *(backup_findings(evidence.cluster) if is_imported(evidence.cluster) else ()),
-        *pool_findings(evidence),
-        *quorum_findings(evidence),
-        *setting_findings(evidence.cluster),
-        *migration_network_findings(evidence.cluster),
-        *(with_lost_nodes(evidence.cluster, finding) for finding in grouped_faults),
-        *system_drive_findings(evidence.cluster, evidence.cluster.nodes),
-        *bound,
-        *capacity_findings(evidence, explained),
-        *growth_findings(evidence),
-        *apart_findings(evidence),
-        *not_read_findings(evidence),
-    ]
+    finders: _Finders = {
+        "node": partial(present_findings, evidence, explained),
+        "volume-full": partial(space_findings, evidence),
+        "replication": partial(replication_findings, cluster),
+        "old-backup": lambda: backup_findings(cluster) if is_imported(cluster) else (),
+        "pool": partial(pool_findings, evidence),
+        "quorum": partial(quorum_findings, evidence),
+        "strict-heartbeats": partial(setting_findings, cluster),
+        "no-migration-network": partial(migration_network_findings, cluster),
+        "service-stopped": lambda: (with_lost_nodes(cluster, finding) for finding in grouped_faults),
+        "validate:system.system-drive": partial(system_drive_findings, cluster, cluster.nodes),
+        "missing-iso": lambda: bound,
+        "no-reserve": partial(capacity_findings, evidence, explained),
+        "runs-out": partial(growth_findings, evidence),
+        "together": partial(apart_findings, evidence),
+        "stays-off": partial(host_findings, evidence),
+    }
+    findings = [*_found_by(cluster, finders), *not_read_findings(evidence)]
     keys = {finding.key for finding in findings}
     symptoms = symptom_keys(evidence.cluster)
     return [
@@ -298,7 +320,7 @@ def _build_report(
         cluster.name,
         evidence.time_ns,
         tuple(sorted(findings, key=_sort_key)),
-        cards_of(evidence),
+        host_cards(evidence) if cluster.is_standalone else cards_of(evidence),
         evidence.is_complete,
         checked,
         not_checked,
@@ -306,7 +328,8 @@ def _build_report(
         with_outages(cluster, summary),
         cluster.collected,
         lacking,
-        evidence.node_failure,
+        None if cluster.is_standalone else evidence.node_failure,
         bool(doubts(cluster, *questions_asked(cluster))),
-        night_card_by_harm(evidence),
+        None if cluster.is_standalone else night_card_by_harm(evidence),
+        cluster.is_standalone,
     )

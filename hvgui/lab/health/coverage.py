@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
-from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS
+from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, checks_of
 from hvgui.cluster.rules.health.check import HealthCheck
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS
@@ -13,10 +13,12 @@ from hvgui.cluster.rules.knowledge.gaps import gap_phrase, open_gaps
 from hvgui.cluster.rules.past_use import volume_trend
 from hvgui.cluster.rules.storage_access import luns_outside_pool
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.backups import backup_coverage
 from hvgui.lab.health.findings.replication import replication_coverage
+from hvgui.lab.health.findings.standalone import host_coverage
 from hvgui.requests.health.report import PATCH_NIGHT
 from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY
 
@@ -34,6 +36,7 @@ _UNLISTED_UNLESS_FAILED = (
 )
 """Details that matter to single jobs, whose answers name them. Here, they would bury what an older collector lacks."""
 _NEVER_CHECKED = "physical switches, cabling, power and storage controllers"
+_NEVER_READ_OF_HOST = "group policies, firewalls and drivers"
 _NEVER_READ = (
     "group policies, accounts in the directory, RDMA settings and space behind thin LUNs",
     "firewalls, drivers and the other tests of Validate that have no data",
@@ -45,19 +48,23 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
     cluster = evidence.cluster
     gaps = open_gaps(evidence.cluster)
     unread_topics = {gap.topic for gap in gaps if not _is_only_of_shares(cluster, gap)}
-    checked = [] if evidence.node_failure.value == "unknown" else ["the failure of each node"]
+    checked, unanswered = host_coverage(evidence) if cluster.is_standalone else (_checked_failures(evidence), [])
+    if cluster.is_standalone and not source_of(cluster, Topic.NODE_DRIVES).is_known:
+        unread_topics.add(Topic.VOLUME_SPACE)  # A host's free space is that of its drives.
     if Topic.SETUP in unread_topics:  # A table only lists VMs.
         unread_topics |= {Topic.QUORUM, Topic.UPDATES, Topic.PROCESSOR_MODELS, Topic.SWITCHES, Topic.ROLES}
     if cluster.gaps.is_recorded and is_missed_on_its_own(cluster, Topic.CHECKPOINTS):
         unread_topics.add(Topic.CHECKPOINTS)
-    listed = [check for check in HEALTH_CHECKS if check.listed_as and _is_check_applicable(cluster, check.reads)]
+    checks = checks_of(is_standalone=cluster.is_standalone)
+    listed = [check for check in checks if check.listed_as and _is_check_applicable(cluster, check.reads)]
     skipped = [check for check in listed if not _has_facts(cluster, check, unread_topics)]
     checked += _check_phrases([check for check in listed if check not in skipped])
-    checked.append("the tests of Validate that take no disk offline")
+    if not cluster.is_standalone:
+        checked.append("the tests of Validate that take no disk offline")
     if cluster.pool.exists and Topic.POOL not in unread_topics:
         checked.append("the drives and the reserve of the pool")
     done = (FURTHER_LOW_MEMORY,) if evidence.is_complete else ()
-    not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
+    not_checked = unanswered + [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
     listed_gaps = list(filter(_is_listed, gaps))
     not_checked += [gap_phrase(cluster, gap) for gap in listed_gaps]
     if Topic.CHECKPOINTS in unread_topics and all(gap.topic is not Topic.CHECKPOINTS for gap in listed_gaps):
@@ -71,6 +78,24 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
         checked += checked_phrases
         not_checked += unchecked_phrases
     not_checked.append(_NEVER_CHECKED)
+    if cluster.is_standalone:
+        return _of_host(checked), _of_host([*not_checked, _NEVER_READ_OF_HOST])
+    return _with_phrases_of_cluster(evidence, checked, not_checked, unread_topics)
+
+
+def _checked_failures(evidence: HealthEvidence) -> list[str]:
+    return [] if evidence.node_failure.value == "unknown" else ["the failure of each node"]
+
+
+def _of_host(phrases: list[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(in_host_terms(phrase, is_standalone=True) for phrase in phrases))
+
+
+def _with_phrases_of_cluster(
+    evidence: HealthEvidence, checked: list[str], not_checked: list[str], unread_topics: set[Topic]
+) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return both lists, with the phrases at their ends that only a cluster has."""
+    cluster = evidence.cluster
     if is_imported(cluster):
         not_checked += _NEVER_READ
     if evidence.night is None:

@@ -176,6 +176,9 @@ def _fixed_figure(evidence: HealthEvidence, finding: HealthFinding, seconds: flo
     first = finding.objects[0]
     if finding.kind in _RESULT_SENTENCES:
         return FixFigure(_AFTER_LABEL, _RESULT_SENTENCES[finding.kind], Rating.GOOD)
+    if evidence.cluster.is_standalone:
+        (restart,) = evidence.assessment.about(Aspect.HOST_RESTART)
+        return FixFigure(_AFTER_LABEL, restart.sentence, restart.rating)
     if first.kind == "drive":
         degraded = next(iter(evidence.assessment.about(Aspect.POOL_HEALTH)), None)
         if degraded is not None:

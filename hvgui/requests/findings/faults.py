@@ -17,6 +17,7 @@ from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, s
 from hvgui.cluster.rules.health.check import Each, FaultRule, volume_of
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.node_drives import with_present_drives
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.findings.parts import count_of, key_of, of_cluster, of_node, of_pool, of_vms, of_volume
@@ -84,19 +85,28 @@ def _finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding
     words = _words(rule, faults, who, parts)
     details = [line for fault in faults for line in rule.details(cluster, fault)] if rule.details else []
     name = _cause_name(cluster, rule, first)
+    title, consequence, advice = _texts(cluster, rule)
     return HealthFinding(
         key_of(first.kind.finding_kind, name) if name else first.kind.finding_kind,
         min((severity_of_fault(cluster, fault) for fault in faults), key=list(HealthSeverity).index),
-        rule.title.format_map(words),
-        rule.consequence.format_map(words),
+        title.format_map(words),
+        consequence.format_map(words),
         tuple(objects) or (of_cluster(cluster),),
-        HealthFix(rule.advice.format_map(words)),
+        HealthFix(advice.format_map(words)),
         rule.urgency,
         vms_affected,
         details=tuple(details[:_MAX_DETAILS]),
         explains=rule.explains,
         endangers_instead=() if all(map(rule.is_harmless, faults)) else None,
     )
+
+
+def _texts(cluster: Cluster, rule: FaultRule) -> list[str]:
+    """Return the title, the consequence and the advice of a rule, before their values are filled in."""
+    usual = [rule.title, rule.consequence, rule.advice]
+    if not cluster.is_standalone:
+        return usual
+    return [own or in_host_terms(text, is_standalone=True) for own, text in zip(rule.on_host, usual, strict=True)]
 
 
 def _words(rule: FaultRule, faults: Sequence[ReportedFault], who: list[str], parts: list[str]) -> dict[str, object]:

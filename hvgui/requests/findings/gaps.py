@@ -116,6 +116,8 @@ def _consequence(cluster: Cluster, gap: FactGap) -> str:
         if cluster.is_standalone:
             return f"{known}, so hvgui can't confirm that any VM can start."
         return f"{known}, so hvgui can't confirm that any node can fail."
+    if gap.topic is Topic.UNMATCHED_TPMS and cluster.is_standalone:
+        return "It runs, but may not start again."
     if gap.topic in _CONSEQUENCES:
         return _CONSEQUENCES[gap.topic]
     if unknown := [question.clause for question in questions_needing(cluster, gap.topic)]:

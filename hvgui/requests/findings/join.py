@@ -15,7 +15,7 @@ from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
-from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, kind_in_table
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, checks_of, kind_in_table
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
@@ -58,17 +58,21 @@ _MAX_OF_A_KIND = 2
 """More findings of one kind share a warning."""
 
 
-def _by_action(finders: dict[Finder, tuple[str, ...]]) -> dict[RequestAction, list[Finder]]:
+def _by_action(
+    finders: dict[Finder, tuple[str, ...]], *, is_standalone: bool = False
+) -> dict[RequestAction, list[Finder]]:
     """Return the finders to ask about each action."""
+    endangered = {kind: check.endangers for check in checks_of(is_standalone=is_standalone) for kind in check.kinds}
     by_action: dict[RequestAction, list[Finder]] = {action: [] for action in RequestAction}
     for finder, kinds in finders.items():
-        for action in {action for kind in kinds for action in CHECK_OF_KIND[kind].endangers}:
+        for action in {action for kind in kinds for action in endangered.get(kind, ())}:
             by_action[action].append(finder)
     return by_action
 
 
 _FINDERS_OF_OWN_LABS = _by_action(_GENERAL_FINDERS)
 _FINDERS_OF_REAL_CLUSTERS = _by_action(_INVENTORY_FINDERS | _GENERAL_FINDERS)
+_FINDERS_OF_HOSTS = _by_action(_INVENTORY_FINDERS | _GENERAL_FINDERS, is_standalone=True)
 
 
 class FindingWarning(NamedTuple):
@@ -109,6 +113,8 @@ def finding_behind(request: Request, cluster: Cluster, problem: Problem) -> Heal
 def endangering(cluster: Cluster, effects: Iterable[Effect]) -> list[HealthFinding]:
     """Return the findings that endanger these effects, each once and the worst first."""
     finders = _FINDERS_OF_REAL_CLUSTERS if is_imported(cluster) else _FINDERS_OF_OWN_LABS
+    if cluster.is_standalone:
+        finders = _FINDERS_OF_HOSTS
     findings: dict[tuple[str, str], HealthFinding] = {}
     for effect in effects:
         for finder in finders[effect.action]:

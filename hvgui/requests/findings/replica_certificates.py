@@ -55,13 +55,15 @@ def _findings_on_certificate(
     needing_nodes = {name for vm in vms for name in host_names(cluster, vm)}
     copies = [copy for copy in replication.certificates if copy.node_name in needing_nodes]
     if lacking := [copy.node_name for copy in copies if not copy.is_present]:
+        where = "" if cluster.is_standalone else " there, as after a failover or a drain"
+        store = "the host" if cluster.is_standalone else "each node"
         yield HealthFinding(
             key_of("replica-certificate-missing", replication.thumbprint),
             WARNING,
             f"{list_names(lacking)} {plural(len(lacking), 'lacks', 'lack')} a certificate for Hyper-V Replica",
-            f"The replication of {vm_names} stops there, as after a failover or a drain.",
+            f"The replication of {vm_names} stops{where}.",
             objects,
-            HealthFix("Import the certificate with its private key into the Personal store of each node."),
+            HealthFix(f"Import the certificate with its private key into the Personal store of {store}."),
             Urgency.ON_FAILURE,
             len(vms),
             details=details,

@@ -136,11 +136,14 @@ def missing_isos(cluster: Cluster, vms: Iterable[VirtualMachine]) -> dict[str, H
 
 
 def _missing_iso(cluster: Cluster, name: str, vms: Sequence[VmId]) -> HealthFinding:
+    consequence = "The next start or move can fail, also the start after a failover."
+    if cluster.is_standalone:
+        consequence = "The next start can fail."
     return HealthFinding(
         key_of("missing-iso", name),
         WARNING,
         f"{name} in the DVD drive of {some_vms(cluster, vms)} is gone",
-        "The next start or move can fail, also the start after a failover.",
+        consequence,
         of_vms(cluster, vms),
         HealthFix(f"Eject {name}."),
         Urgency.ON_FAILURE,

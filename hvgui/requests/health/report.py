@@ -20,6 +20,7 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.catalogue import check_of
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.request import Request
 
@@ -143,7 +144,7 @@ class RealFinding(msgspec.Struct, frozen=True, gc=False):
 class HealthCard(msgspec.Struct, frozen=True):
     """A card of the Health tab: the answer to one of its fixed questions."""
 
-    key: Literal["node", "drive", "storage", "site", "patch-night", "growth"]
+    key: Literal["node", "drive", "storage", "site", "patch-night", "growth", "memory", "drives", "restart"]
     question: str
     """`If a node fails`."""
     rating: Rating
@@ -208,6 +209,7 @@ class HealthReport(msgspec.Struct, frozen=True):
     """Whether a fact that wasn't read could change an answer."""
     night_card: HealthCard | None = None
     """The card on a patch night, rated as in Plan maintenance. `cards` keeps the ratings that programs get."""
+    is_standalone: bool = False
 
     @property
     def shown_cards(self) -> tuple[HealthCard, ...]:
@@ -289,7 +291,7 @@ class HealthReport(msgspec.Struct, frozen=True):
             sentences.append(f"{_findings_text(gone)} {verb} {state} only in the lab, not in the real cluster.")
         if later:
             sentences.append(f"A later reading has {_findings_text(later)} that the lab doesn't have.")
-        return " ".join(sentences)
+        return in_host_terms(" ".join(sentences), is_standalone=self.is_standalone)
 
     @property
     def caveat(self) -> str:
@@ -317,6 +319,8 @@ class HealthReport(msgspec.Struct, frozen=True):
             summary = f"{self.cluster} has only {' and '.join(parts)}"
         if PATCH_NIGHT in self.not_checked:
             return f"{summary}, but a patch night wasn't checked."
+        if self.is_standalone and any(card.rating is Rating.UNKNOWN for card in self.cards):
+            return f"{summary}, but not everything could be checked."
         if parts or self.only_in_lab:
             return f"{summary}."
         return f"{self.cluster} passed every check."

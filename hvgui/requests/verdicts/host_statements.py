@@ -57,7 +57,7 @@ def host_of(cluster: Cluster) -> Node:
 
 def host_verdicts(cluster: Cluster) -> tuple[Statement, ...]:
     """Return one statement on each of `HOST_ASPECTS`."""
-    return _memory_verdict(cluster), _drive_verdict(cluster), _restart_verdict(cluster)
+    return _memory_verdict(cluster), drive_verdict(cluster), _restart_verdict(cluster)
 
 
 def _unknown(cluster: Cluster, aspect: Aspect, gap: FactGap) -> Statement:
@@ -138,7 +138,8 @@ def places_with_disks(cluster: Cluster) -> list[StoragePlace]:
     return [place for place in places_of(cluster, disks) if place.lun is None]
 
 
-def _drive_verdict(cluster: Cluster) -> Statement:
+def drive_verdict(cluster: Cluster) -> Statement:
+    """Return whether a drive is full, or would be if all disks on it grew to their size."""
     aspect = Aspect.HOST_DRIVES
     places = places_with_disks(cluster)
     if full := [finding for place in places if (finding := _full_place(cluster, place))]:
@@ -158,7 +159,7 @@ def _drive_verdict(cluster: Cluster) -> Statement:
         return _good(aspect, "No VM has a disk file")
     tightest = tightest_first[0]
     left = format_bytes(room[tightest] - growth[tightest])
-    detail = f"With all disks at their full size, {_short_name(cluster, tightest)} has {left} left."
+    detail = f"With all disks at their full size, {short_name(cluster, tightest)} has {left} left."
     return _good(aspect, "The disks can't fill a drive", detail)
 
 
@@ -192,14 +193,15 @@ def _full_place(cluster: Cluster, place: StoragePlace) -> HealthFinding | None:
     return None
 
 
-def _short_name(cluster: Cluster, place: StoragePlace) -> str:
+def short_name(cluster: Cluster, place: StoragePlace) -> str:
+    """Return the name of a place without that of the host, such as `D:`."""
     drive = place.drive_in(cluster)
     return drive.name if drive else place.name_in(cluster)
 
 
 def _filling_places(cluster: Cluster, places: Sequence[StoragePlace], growth_bytes: int, room_bytes: int) -> Statement:
     """Return the verdict that disks can outgrow some places. The figures are those of the first."""
-    names = [_short_name(cluster, place) for place in places]
+    names = [short_name(cluster, place) for place in places]
     growth, room = format_compared_bytes(growth_bytes, room_bytes)
     return _warning(
         Aspect.HOST_DRIVES,

@@ -9,7 +9,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import ReportedFault
 from hvgui.cluster.results.severity import HealthSeverity
-from hvgui.cluster.rules.health import backup, migration, nodes, pool, quorum, replica, setup, vms, volumes
+from hvgui.cluster.rules.health import backup, host, migration, nodes, pool, quorum, replica, setup, vms, volumes
 from hvgui.cluster.rules.health.check import FaultRule, HealthCheck, volume_of
 
 CHECKS_BY_SUBJECT = {
@@ -22,10 +22,23 @@ CHECKS_BY_SUBJECT = {
     "Checkpoints and backup": backup.CHECKS,
     "Hyper-V Replica": replica.CHECKS,
     "What Validate finds": setup.CHECKS,
+    "A standalone host": host.CHECKS,
 }
 HEALTH_CHECKS = tuple(check for checks in CHECKS_BY_SUBJECT.values() for check in checks)
 CHECK_OF_KIND = {kind: check for check in HEALTH_CHECKS for kind in check.kinds}
 RULE_OF_STATE = {rule.state: rule for check in HEALTH_CHECKS for rule in check.finds if isinstance(rule, FaultRule)}
+_CHECKS_OF_HOSTS = tuple(check for check in HEALTH_CHECKS if not check.needs_cluster)
+_KINDS_OF_HOSTS = frozenset(kind for check in _CHECKS_OF_HOSTS for kind in check.kinds)
+
+
+def checks_of(*, is_standalone: bool) -> tuple[HealthCheck, ...]:
+    """Return the checks that are made. This is the one place that leaves out those which need a cluster."""
+    return _CHECKS_OF_HOSTS if is_standalone else HEALTH_CHECKS
+
+
+def is_looked_for(cluster: Cluster, kind: str) -> bool:
+    """Return whether one of `checks_of` has findings of this kind."""
+    return not cluster.is_standalone or kind in _KINDS_OF_HOSTS
 
 
 def still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
@@ -35,6 +48,8 @@ def still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
     rule = RULE_OF_STATE.get(fault.kind)
     if rule is None:
         return True
+    if not is_looked_for(cluster, fault.kind.finding_kind):
+        return False
     if rule.is_of_volume and volume_of(cluster, fault) is None:
         return False
     return rule.applies(cluster, fault)

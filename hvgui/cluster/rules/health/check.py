@@ -74,6 +74,14 @@ class Each(enum.Enum):
     CLUSTER = enum.auto()
 
 
+class HostTexts(NamedTuple):
+    """What a finding says on a standalone host, where its usual text only holds for a cluster. Empty: the usual one."""
+
+    title: str = ""
+    consequence: str = ""
+    advice: str = ""
+
+
 class FaultRule(NamedTuple):
     """How faults of one kind, read from a real cluster and not simulated, become findings.
 
@@ -110,6 +118,7 @@ class FaultRule(NamedTuple):
     """Whether its test in Validate fails although it's only a warning."""
     explains: tuple[str, ...] = ()
     """Codes of Validate's findings that can have this cause."""
+    on_host: HostTexts = HostTexts()
 
 
 class HealthCheck(NamedTuple):
@@ -144,6 +153,8 @@ class HealthCheck(NamedTuple):
     """The one of `needs` that only a real cluster has, and that older collectors lack."""
     remark: str = ""
     """Its thresholds and limits, for the guide."""
+    needs_cluster: bool = False
+    """Whether only a failover cluster can have the condition. A standalone host isn't checked for it."""
 
     @property
     def kinds(self) -> list[str]:

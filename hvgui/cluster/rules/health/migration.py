@@ -16,6 +16,7 @@ from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
     HealthCheck,
+    HostTexts,
     has_an_adapter,
     has_its_node,
     has_its_role,
@@ -62,6 +63,7 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         listed_as="virtual switches",
         is_of_nodes=True,
+        needs_cluster=True,
     ),
     HealthCheck(
         "A VM's switch is on no node",
@@ -75,6 +77,11 @@ CHECKS = (
                 Each.PART,
                 severity=HealthSeverity.CRITICAL,
                 applies=has_an_adapter,
+                on_host=HostTexts(
+                    title="The virtual switch {parts} of {who} doesn't exist",
+                    consequence="The next start can fail.",
+                    advice="Connect the adapter to another switch.",
+                ),
             ),
         ),
         (Topic.SWITCHES, Topic.VM_ADAPTERS),
@@ -104,6 +111,7 @@ CHECKS = (
         endangers=START_OR_ARRIVE,
         doubt="a virtual switch isn't external on {names}",
         remark="If VMs use it",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A VM's adapter isn't connected",
@@ -129,6 +137,7 @@ CHECKS = (
         endangers=(RequestAction.LIVE_MIGRATE,),
         listed_as="processors",
         is_of_nodes=True,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Protected adapter on an internal or private switch",
@@ -137,6 +146,7 @@ CHECKS = (
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "No network for live migration, or a slow one beside a faster one",
@@ -145,6 +155,7 @@ CHECKS = (
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Live migration is turned off",
@@ -154,6 +165,7 @@ CHECKS = (
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
         code="migration-off",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Different performance options for live migration",
@@ -169,6 +181,7 @@ CHECKS = (
         ),
         (Topic.MIGRATION_SETTINGS,),
         validate=None,
+        needs_cluster=True,
     ),
     HealthCheck(
         "A cluster network is down or partitioned",
@@ -197,6 +210,7 @@ CHECKS = (
         endangers=(RequestAction.LIVE_MIGRATE,),
         code="real-fault",
         remark="In the last week, unless the VM has moved since",
+        needs_cluster=True,
     ),
     HealthCheck(
         "The last drain has failed",
@@ -215,6 +229,7 @@ CHECKS = (
         changes=DRAINS,
         endangers=(RequestAction.DRAIN,),
         code="real-fault",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A role is locked from moving",
@@ -235,6 +250,7 @@ CHECKS = (
         code="not-known",
         doubt="the role of {names} is locked from moving",
         remark="Balancing doesn't move the VM",
+        needs_cluster=True,
     ),
     HealthCheck(
         "VM stuck in an operation",
@@ -246,6 +262,9 @@ CHECKS = (
                 "Check with Get-VM that the status has ended since the cluster was read.",
                 Urgency.IN_MAINTENANCE,
                 severity=HealthSeverity.INFO,
+                on_host=HostTexts(
+                    consequence="That's normal for a while. Other changes of a VM wait or fail until it ends."
+                ),
             ),
         ),
         (Topic.VM_OPERATIONS,),
@@ -278,6 +297,7 @@ CHECKS = (
         is_of_nodes=True,
         reads=Topic.FIRMWARE,
         remark="Microcode and processor mitigations aren't compared",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A node doesn't listen for live migrations",
@@ -298,6 +318,7 @@ CHECKS = (
         listed_as="migration ports",
         reads=Topic.MIGRATION_PORTS,
         remark="If other nodes do. Firewalls aren't tested.",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A virtual switch has lost links",
@@ -338,6 +359,7 @@ CHECKS = (
         ),
         (Topic.ADAPTER_STATES,),
         validate="network.communication",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A drain would save or stop some VMs instead of live migrating them",
@@ -346,6 +368,7 @@ CHECKS = (
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.DRAIN,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "A patch night stops, overloads a node or interrupts VMs",
@@ -353,6 +376,7 @@ CHECKS = (
         (Topic.MIGRATION_SETTINGS,),
         validate=None,
         changes=DRAINS,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Duplicate MAC address",
@@ -386,5 +410,6 @@ CHECKS = (
         validate="cluster.vm-networks",
         listed_as="MAC address ranges",
         reads=Topic.MAC_RANGES,
+        needs_cluster=True,
     ),
 )

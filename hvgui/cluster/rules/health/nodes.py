@@ -16,6 +16,7 @@ from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
     HealthCheck,
+    HostTexts,
     has_its_role,
     logged_lines,
 )
@@ -57,11 +58,19 @@ def _title_of_lost_nodes(faults: Sequence[ReportedFault]) -> str:
 CHECKS = (
     HealthCheck(
         "No room for a node's VMs",
-        ("no-reserve", "vm-too-large", "overload", "full-nodes", "n-1-unknown"),
+        ("no-reserve", "vm-too-large", "overload", "n-1-unknown"),
         (Topic.NODE_MEMORY, Topic.VM_MEMORY, Topic.LOADS),
         validate="cluster.spare-memory",
         changes=MOVES,
         remark="Also if other VMs would be stopped or a node overloaded",
+        needs_cluster=True,
+    ),
+    HealthCheck(
+        "Overloaded node",
+        ("full-nodes",),
+        (Topic.NODE_MEMORY, Topic.VM_MEMORY, Topic.LOADS),
+        validate="cluster.spare-memory",
+        changes=MOVES,
     ),
     HealthCheck(
         "Memory, processors or storage run out",
@@ -77,6 +86,7 @@ CHECKS = (
         validate="cluster.spare-memory",
         changes=(Question.SITE,),
         remark="Not if all nodes are in it",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Node down, paused, isolated or quarantined",
@@ -103,6 +113,7 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_TO,),
         doubt="the cluster avoids placing roles on {names}",
+        needs_cluster=True,
     ),
     HealthCheck(
         "The cluster's computer account can't sign in",
@@ -126,6 +137,7 @@ CHECKS = (
         listed_as="the cluster's names",
         reads=Topic.CLUSTER_CONDITION,
         remark="Also after event 1228 in the last day. Active Directory itself isn't queried.",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A name can't register in DNS",
@@ -141,6 +153,7 @@ CHECKS = (
         ),
         (Topic.CLUSTER_CONDITION,),
         validate="system.active-directory",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Failed core resources",
@@ -157,6 +170,7 @@ CHECKS = (
         ),
         (Topic.ROLES,),
         validate="cluster.resource-status",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A role or its resource isn't online",
@@ -176,6 +190,7 @@ CHECKS = (
         changes=MOVES,
         endangers=START_OR_LEAVE,
         doubt="the role of {names} isn't online",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Pending restart",
@@ -186,6 +201,7 @@ CHECKS = (
                 "Updates are only half installed, and the next restart takes longer.",
                 "Drain and restart one node at a time.",
                 Urgency.IN_MAINTENANCE,
+                on_host=HostTexts(advice="Restart the host when its VMs can be down."),
             ),
         ),
         (Topic.RESTARTS,),
@@ -200,6 +216,10 @@ CHECKS = (
                 "Nodes can restart outside your plan, and at the same time.",
                 "Change the policy Configure Automatic Updates, and use Cluster-Aware Updating.",
                 Urgency.IN_MAINTENANCE,
+                on_host=HostTexts(
+                    consequence="The host can restart outside your plan, and its VMs are down meanwhile.",
+                    advice="Change the policy Configure Automatic Updates.",
+                ),
             ),
         ),
         (Topic.RESTARTS,),
@@ -226,6 +246,7 @@ CHECKS = (
         ),
         (),
         validate=None,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Stopped service",
@@ -238,6 +259,7 @@ CHECKS = (
                 each=Each.PART,
                 severity=_severity_of_stopped,
                 value=_service_name,
+                on_host=HostTexts(consequence="VMs, or their files on shares, need it."),
             ),
         ),
         (Topic.SERVICES,),
@@ -262,6 +284,7 @@ CHECKS = (
                 Each.PART,
                 severity=_severity_of_startup_type,
                 value=_service_name,
+                on_host=HostTexts(consequence="After a restart, the host can be without its VMs or their files."),
             ),
         ),
         (Topic.SERVICES,),
@@ -315,6 +338,7 @@ CHECKS = (
         is_of_nodes=True,
         reads=Topic.CLOCKS,
         remark="By a minute or more",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Full system drive",
@@ -349,6 +373,7 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         code="system-drive",
         doubt="the path of ClusterStorage is different on {names}",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Different updates",
@@ -358,9 +383,14 @@ CHECKS = (
         listed_as="updates",
         is_of_nodes=True,
         remark="An update counts if at least half of the nodes have it",
+        needs_cluster=True,
     ),
     HealthCheck(
-        "Heartbeat settings are stricter than the default", ("strict-heartbeats",), (Topic.HEARTBEATS,), validate=None
+        "Heartbeat settings are stricter than the default",
+        ("strict-heartbeats",),
+        (Topic.HEARTBEATS,),
+        validate=None,
+        needs_cluster=True,
     ),
     HealthCheck(
         "A node dropped out of the cluster",
@@ -381,6 +411,7 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         code="real-fault",
         remark="In the last week. Moves there warn until one has succeeded.",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Other failures and errors in Windows' logs",

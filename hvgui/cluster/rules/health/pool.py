@@ -43,6 +43,7 @@ CHECKS = (
         validate="storage.pool-volumes",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Read-only or degraded pool",
@@ -61,6 +62,7 @@ CHECKS = (
         validate="storage.pool-volumes",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Failed or failing drive",
@@ -69,6 +71,7 @@ CHECKS = (
         validate="storage.pool-drives",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Unfinished repair, or suspended drives (storage maintenance mode)",
@@ -88,6 +91,7 @@ CHECKS = (
         validate="storage.pool-volumes",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Another storage job is running",
@@ -106,6 +110,7 @@ CHECKS = (
         validate=None,
         endangers=(RequestAction.DRAIN,),
         remark="The runbook of a patch night waits for it",
+        needs_cluster=True,
     ),
     HealthCheck(
         "No reserve, full pool, or only two copies",
@@ -113,6 +118,7 @@ CHECKS = (
         (Topic.POOL,),
         validate="storage.pool-reserve",
         changes=_STORAGE,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Fault of the Health Service",
@@ -131,5 +137,6 @@ CHECKS = (
         listed_as="faults of the Health Service",
         reads=Topic.HEALTH_FAULTS,
         remark="From 2019 on",
+        needs_cluster=True,
     ),
 )

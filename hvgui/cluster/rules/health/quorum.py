@@ -18,6 +18,7 @@ CHECKS = (
         endangers=(RequestAction.TAKE_OUT,),
         code="witness",
         listed_as="witness",
+        needs_cluster=True,
     ),
     HealthCheck(
         "No quorum, no witness, or votes removed",
@@ -27,6 +28,7 @@ CHECKS = (
         changes=(Question.QUORUM,),
         endangers=(RequestAction.TAKE_OUT,),
         listed_as="quorum",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Witness inside the cluster",
@@ -38,6 +40,7 @@ CHECKS = (
         told_as=("stops-cluster",),
         remark="If the share's server has the name of the cluster, a node, a VM or a role, "
         "or the address of a node or a VM",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Witness share in DFS",
@@ -45,5 +48,6 @@ CHECKS = (
         (Topic.WITNESS_STATE,),
         validate=None,
         remark="If its path begins with the domain",
+        needs_cluster=True,
     ),
 )

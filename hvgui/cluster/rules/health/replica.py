@@ -38,6 +38,7 @@ CHECKS = (
         (Topic.ROLES,),
         validate="cluster.resource-status",
         endangers=(RequestAction.MOVE_AWAY,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Missing or expiring certificate",

@@ -21,6 +21,7 @@ CHECKS = (
         ),
         (Topic.NETWORKS,),
         validate=None,
+        needs_cluster=True,
     ),
     HealthCheck(
         "A node blocks cluster traffic, or lacks a network of VMs",
@@ -28,6 +29,7 @@ CHECKS = (
         (Topic.NETWORKS,),
         validate=None,
         changes=MOVES,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Slow links",
@@ -35,6 +37,7 @@ CHECKS = (
         (Topic.LINK_SPEEDS,),
         validate=None,
         changes=DRAINS,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Nodes can't use a LUN",
@@ -42,6 +45,7 @@ CHECKS = (
         (Topic.CLUSTER_DISKS,),
         validate=None,
         changes=MOVES,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Unsuitable or inaccessible witness",
@@ -49,6 +53,7 @@ CHECKS = (
         (Topic.QUORUM,),
         validate=None,
         changes=(Question.QUORUM,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Uneven drives, or a small reserve",
@@ -56,6 +61,7 @@ CHECKS = (
         (Topic.POOL,),
         validate=None,
         changes=(Question.STORAGE,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Different releases or hardware",
@@ -63,6 +69,7 @@ CHECKS = (
         (Topic.NODE_WINDOWS, Topic.NODE_MEMORY),
         validate=None,
         changes=MOVES,
+        needs_cluster=True,
     ),
     HealthCheck(
         "Processors, domains or services hinder a patch night",
@@ -76,6 +83,7 @@ CHECKS = (
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Unsupported or untidy settings",
@@ -98,5 +106,6 @@ CHECKS = (
         ),
         (),
         validate=None,
+        needs_cluster=True,
     ),
 )

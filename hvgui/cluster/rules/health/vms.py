@@ -76,6 +76,7 @@ CHECKS = (
         validate="cluster.spare-memory",
         changes=MOVES,
         endangers=(RequestAction.MOVE_TO,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Virtual TPM without certificates on its own node",
@@ -93,6 +94,7 @@ CHECKS = (
         validate="cluster.vm-storage",
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Local disk or ISO",
@@ -101,6 +103,7 @@ CHECKS = (
         validate="cluster.vm-storage",
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Disk on a share of a node",
@@ -110,6 +113,7 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.RESTART_NODE,),
         remark="If the server has a node's name or address. The share fails with that node.",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Other files on a share inside the cluster",
@@ -120,6 +124,7 @@ CHECKS = (
         endangers=(RequestAction.RESTART_NODE,),
         doubt="a file of {names} is on a share inside the cluster",
         remark="Also if the server has the name of a VM",
+        needs_cluster=True,
     ),
     HealthCheck(
         "VM isn't clustered, or may not restart or move",
@@ -129,6 +134,7 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
         listed_as="VMs that can't move or aren't clustered",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Only one possible owner",
@@ -138,6 +144,7 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
         remark="Those of the configuration resource count too",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Local checkpoint or paging folder",
@@ -145,6 +152,7 @@ CHECKS = (
         (Topic.VM_FOLDERS,),
         validate=None,
         endangers=(RequestAction.CHECKPOINT,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Stopped VM has lost its storage",
@@ -198,6 +206,7 @@ CHECKS = (
         validate="cluster.spare-memory",
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Virtual Fibre Channel differs",
@@ -207,6 +216,7 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_TO,),
         remark="The zoning of the SAN isn't checked",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A VM exceeds a NUMA node, and NUMA spanning is off",
@@ -223,6 +233,7 @@ CHECKS = (
         validate=None,
         listed_as="VMs that belong apart",
         remark="From affinity rules, and from names such as DC01 and DC02",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A failure breaks a placement rule",
@@ -230,6 +241,7 @@ CHECKS = (
         (Topic.AFFINITY_RULES,),
         validate=None,
         changes=(Question.FAILOVER,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "A guest hangs, reports a fault or lacks memory",

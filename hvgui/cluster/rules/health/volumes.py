@@ -13,6 +13,7 @@ from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
     HealthCheck,
+    HostTexts,
     is_on_its_node,
     logged_lines,
     node_of,
@@ -90,6 +91,7 @@ CHECKS = (
         listed_as="SAN paths",
         reads=Topic.SAN_PATHS,
         remark="With Microsoft's MPIO. The node's **Properties** tab shows them.",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Only one path to a LUN",
@@ -122,6 +124,7 @@ CHECKS = (
         changes=DRAINS,
         endangers=(RequestAction.MOVE_TO,),
         remark="With Microsoft's MPIO, from three nodes on",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A node accesses a volume only through another node",
@@ -145,6 +148,7 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         listed_as="each node's access to volumes",
         reads=Topic.VOLUME_ACCESS,
+        needs_cluster=True,
     ),
     HealthCheck(
         "A volume is paused on a node",
@@ -164,6 +168,7 @@ CHECKS = (
         changes=MOVES,
         endangers=(*START_OR_ARRIVE, RequestAction.REWRITE, RequestAction.WRITE),
         doubt="a volume was paused or unavailable on {names}",
+        needs_cluster=True,
     ),
     HealthCheck(
         "A driver, or ReFS on a SAN, forces redirection",
@@ -185,6 +190,7 @@ CHECKS = (
         ),
         (Topic.VOLUME_ACCESS,),
         validate="cluster.volumes",
+        needs_cluster=True,
     ),
     HealthCheck(
         "Volume or disk faulty, offline, redirected or in maintenance mode",
@@ -230,6 +236,7 @@ CHECKS = (
         validate="storage.paths",
         changes=DRAINS,
         endangers=(RequestAction.MOVE_TO,),
+        needs_cluster=True,
     ),
     HealthCheck(
         "Recent storage errors",
@@ -241,6 +248,10 @@ CHECKS = (
                 "Look for the events 5120, 5142, 129 and 153 in the System log, and check the paths and drivers.",
                 Urgency.SOON,
                 concerns=_meets_stalled_storage,
+                on_host=HostTexts(
+                    consequence="That was in the week before the reading. A backup can cause it again, and pause VMs.",
+                    advice="Look for the events 129 and 153 in the System log, and check the drives and their drivers.",
+                ),
             ),
         ),
         (Topic.RECENT_ERRORS,),

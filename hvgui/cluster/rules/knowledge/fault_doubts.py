@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, FactGap, GapCause, ReportedFault, Topic
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
-from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, is_harmless, still_applies
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, is_harmless, is_looked_for, still_applies
 from hvgui.cluster.rules.own_shares import is_share_inside, node_with_share
 from hvgui.cluster.rules.protection import MAX_CHAIN_LINKS, chain_links
 from hvgui.cluster.rules.reported_faults import faults_of
@@ -33,7 +33,7 @@ def node_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
     if cluster.gaps.is_recorded:
         nodes_by_kind["validate:system.system-drive"] = with_other_system_drive(cluster)
     for kind, nodes in nodes_by_kind.items():
-        if nodes:
+        if nodes and is_looked_for(cluster, kind):
             yield FactGap(Topic.NODE_FAULT, GapCause.MISSING, tuple(sorted(nodes)), finding_kind=kind)
     if _has_unlocated_partition(cluster):
         yield FactGap(Topic.PARTITION, GapCause.MISSING)
@@ -54,7 +54,7 @@ def vm_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
                 for kind in _faults_of_files(vm):
                     vms_by_kind.setdefault(kind, set()).add(vm.id)
     for kind, vms in vms_by_kind.items():
-        if vms:
+        if vms and is_looked_for(cluster, kind):
             yield FactGap(Topic.VM_FAULT, GapCause.MISSING, vms=tuple(sorted(vms)), finding_kind=kind)
 
 

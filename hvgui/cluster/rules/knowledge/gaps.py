@@ -39,6 +39,7 @@ from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, has_i
 from hvgui.cluster.rules.node_drives import with_present_drives
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 
@@ -48,7 +49,7 @@ def _questions_needing(topic: Topic) -> tuple[Question, ...]:
     for check in HEALTH_CHECKS:
         if topic in check.needs:
             questions.update(check.changes)
-    return tuple(question for question in Question if question in questions)
+    return tuple(question for question in QUESTIONS_OF_CLUSTER if question in questions)
 
 
 QUESTIONS = {topic: _questions_needing(topic) for topic in Topic}
@@ -337,6 +338,10 @@ def _is_entered(cluster: Cluster, entered_input: Input | None, subject: Subject)
 # Wording
 def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     """Return a clause that names the fact, such as `the quorum settings couldn't be read`."""
+    return in_host_terms(_gap_clause(cluster, gap), is_standalone=cluster.is_standalone)
+
+
+def _gap_clause(cluster: Cluster, gap: FactGap) -> str:
     names = _names(cluster, gap)
     if gap.cause in (GapCause.UNANSWERED, GapCause.PENDING):
         return _unanswered_clause(cluster, gap, names)
@@ -404,7 +409,8 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
         return f"the used space of {names}"
     if names:
         return f"{rules.fact} of {names}"
-    return rules.fact + _WHOLE_KIND_PHRASES.get(rules.about, "")
+    phrase = rules.fact + _WHOLE_KIND_PHRASES.get(rules.about, "")
+    return in_host_terms(phrase, is_standalone=cluster.is_standalone)
 
 
 def _has_guessed_size(cluster: Cluster, volume: Volume) -> bool:
@@ -416,6 +422,8 @@ def _remedy_while_following(cluster: Cluster, gap: FactGap) -> str:
     is_silent = gap.cause is GapCause.UNANSWERED and gap.topic in (Topic.NODE, Topic.NODE_STATES)
     if not is_silent:
         return "Wait until hvgui reads the settings again."
+    if cluster.is_standalone:
+        return "Check that the host runs, and your rights there."
     is_any_up = any(node.is_up for node in cluster.nodes.values() if node.id in gap.nodes)
     if gap.topic is Topic.NODE and not is_any_up:
         return "The cluster has lost contact too. Check the power and the network there."
@@ -424,6 +432,10 @@ def _remedy_while_following(cluster: Cluster, gap: FactGap) -> str:
 
 def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     """Return a sentence on how to read or enter the fact."""
+    return in_host_terms(_gap_remedy(cluster, gap), is_standalone=cluster.is_standalone)
+
+
+def _gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     if gap.cause in (GapCause.UNANSWERED, GapCause.PENDING):
         return _remedy_while_following(cluster, gap)
     if gap.topic in _REMEDIES:

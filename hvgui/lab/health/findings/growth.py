@@ -116,6 +116,8 @@ def growth_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 def _effect_clause(resource: CapacityResource, report: CapacityReport) -> str:
     if resource.kind == "pool":
         return "no volume can be extended"
-    if report.node_failure is not None and report.node_failure.value is VerdictValue.NO:
+    if report.node_failure is None:
+        return "no further VM can start"
+    if report.node_failure.value is VerdictValue.NO:
         return "the other nodes no longer have room for the VMs of one that fails"
     return "the cluster can no longer lose any one node"

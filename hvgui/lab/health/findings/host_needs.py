@@ -175,7 +175,9 @@ def _no_room_to_save_findings(cluster: Cluster) -> Iterator[HealthFinding]:
         name = place.name_in(cluster)
         too_large = [vm.id for vm in vms if vm.memory_bytes > free_bytes]
         affected_vms = too_large or [vm.id for vm in vms]
-        if too_large:
+        if cluster.is_standalone:
+            consequence = f"Saving {plural(len(affected_vms), 'it', 'them all')} fails."
+        elif too_large:
             consequence = f"Saving or quick migrating {plural(len(affected_vms), 'it', 'them')} fails."
         else:
             consequence = "Each fits, but shutting down the cluster by saving them all fails."

@@ -18,6 +18,7 @@ from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.verdict import Failure
+from hvgui.cluster.rules.health.catalogue import is_looked_for
 from hvgui.cluster.rules.health.check import volume_of
 from hvgui.cluster.rules.health.volumes import leaves_one_connection
 from hvgui.cluster.rules.quorum import shown_quorum_status
@@ -67,7 +68,7 @@ def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> I
     cluster = evidence.cluster
     assessment = evidence.assessment
     status = shown_quorum_status(cluster)
-    if not cluster.is_standalone and (status.forced or not status.active):
+    if is_looked_for(cluster, "quorum") and (status.forced or not status.active):
         yield as_finding(assessment.about(Aspect.QUORUM)[0], "quorum", (of_cluster(cluster),))
     for statement in assessment.about(Aspect.NODE_STATE):
         if statement.node is None:
@@ -190,13 +191,14 @@ def _overload_findings(evidence: HealthEvidence, aspect: Aspect, state: str, res
     else:
         title = f"{len(nodes):,} nodes are {state}"
         consequence = worst.sentence
+    relief = "Shut down a VM" if evidence.cluster.is_standalone else "Optimize the cluster"
     yield HealthFinding(
         f"full-nodes:{resource}",
         WARNING,
         title,
         consequence,
         tuple(map(of_node, nodes)),
-        HealthFix(f"Optimize the cluster, or add {resource}."),
+        HealthFix(f"{relief}, or add {resource}."),
         Urgency.NOW,
     )
 
