@@ -23,7 +23,7 @@ class JoinedRequest(Request, frozen=True):
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return self.lack_of_cluster(cluster) or with_findings(self, cluster, self.own_problems(cluster))
 
-    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+    def own_refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         # Findings only warn, and one can take a look at all VMs of a volume.
         problems = self.own_problems(cluster)
         return blockers(with_findings(self, cluster, problems)) if blockers(problems) else ()

@@ -657,7 +657,8 @@ class Lab(Verbs, Questions):
         running = sum(vm.is_running for vm in cluster.vms.values())
         vms = f"{running:,} of {len(cluster.vms):,} VMs running, {len(cluster.tasks):,} tasks in progress"
         moment = format_clock(self.world.now_ns)
-        return f"{cluster.name} ({cluster.profile.name}) at {moment}: {len(cluster.nodes):,} nodes, {vms}"
+        nodes = "standalone host" if cluster.is_standalone else f"{len(cluster.nodes):,} nodes"
+        return f"{cluster.name} ({cluster.profile.name}) at {moment}: {nodes}, {vms}"
 
 
 def _second_of_day(clock: str) -> int:

@@ -25,6 +25,7 @@ from hvgui.lab.health.check import validate
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.maintenance.last_night import compare_last_night
 from hvgui.lab.maintenance.planning import PlanWatcher
+from hvgui.lab.messages.errors import require_cluster
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, chosen_tests
 from hvgui.lab.what_if.analysis import Watcher, cases_of, run_study
 from hvgui.lab.workers.process_pool import open_executor
@@ -195,6 +196,7 @@ class Questions:
         with the numbers of finished and total trials; returning False cancels.
         """
         cluster = self.world.cluster
+        require_cluster(cluster, "What if")
         crashes_only = as_flag("crashes_only", crashes_only)
         nodes = min(as_whole("nodes", nodes, 1), max(2, len(cluster.nodes)))
         watch = as_function("watch", watch)
@@ -240,6 +242,7 @@ class Questions:
 
         A plan that can't work is a result too. Raises LabError if an option isn't valid.
         """
+        require_cluster(self.world.cluster, "A maintenance plan")
         choices = choices_of(self.world.cluster, self.world.now_ns, options)
         work = PlanWork(
             as_whole("seeds", seeds, -math.inf), *_workers(processes, scheduler), as_function("watch", watch)
@@ -258,10 +261,12 @@ class Questions:
 
         The result has `sentence`, `real_seconds`, `forecast_seconds`, `is_complete`, and `nodes` with their steps.
         """
+        require_cluster(self.world.cluster, "A patch night")
         return compare_last_night(self.world)
 
     def balance_plan(self, policy: str | Policy = "spread") -> LabBalancePlan:
         """Return the live migrations that balance the cluster: "spread" evenly, or "pack" onto few nodes."""
+        require_cluster(self.world.cluster, "Balancing")
         policy = policy if isinstance(policy, Policy) else as_string("policy", policy, '"spread" or "pack"')
         try:
             wish = Wish(policy=Policy(policy))
@@ -273,6 +278,7 @@ class Questions:
 
     def validate(self, *tests: str) -> LabValidation:
         """Return the report of cluster validation: of all tests, or of those named, such as "network"."""
+        require_cluster(self.world.cluster, "Validation")
         names = [as_string("tests", test, "the name of a test or a category") for test in tests]
         try:
             chosen = chosen_tests(names) if names else ALL_TESTS

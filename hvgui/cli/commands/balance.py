@@ -35,7 +35,7 @@ from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
 from hvgui.lab.batch.unattended import MoveOutcome, apply_balance_plan, open_unattended
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance, plan_balance_for_cluster
-from hvgui.lab.messages.errors import LabError
+from hvgui.lab.messages.errors import LabError, require_cluster
 from hvgui.simulation import Lab
 
 
@@ -138,6 +138,7 @@ def _make_plan(options: argparse.Namespace) -> tuple[Cluster, BalancePlan]:
 
 
 def _plan_settings(options: argparse.Namespace, cluster: Cluster) -> Wish:
+    require_cluster(cluster, "Balancing")
     emptied: set[NodeId] = set()
     for name in options.empty:
         named_nodes = [node.id for node in cluster.nodes.values() if node.name.casefold() == name.casefold()]

@@ -35,7 +35,7 @@ from hvgui.exchange.reports.validation_report import validation_html_pieces
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.health.check import validate
 from hvgui.lab.health.lab_caveat import lab_caveat
-from hvgui.lab.messages.errors import LabError
+from hvgui.lab.messages.errors import LabError, require_cluster
 from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress, chosen_tests
 
@@ -94,6 +94,7 @@ def run_validate(options: argparse.Namespace) -> int:
     try:
         tests = chosen_tests(options.tests) if options.tests else ALL_TESTS
         source = load_cluster(options.validated)
+        require_cluster(source.cluster, "Validation")
     except (LabError, InventoryError, ValueError) as error:
         raise BadInputError(str(error)) from None
     plan = ValidationPlan(tests, _offline_luns(source.cluster, options.offline), lab_time_ns=source.time_ns)

@@ -149,7 +149,8 @@ def _join(world: World, node: NodeId) -> None:
         return
     _mark_joined(world.cluster, node)
     if not is_quarantined:
-        world.log_event("node-up", f"{world.cluster.nodes[node].name} has joined the cluster", node=node)
+        outcome = "has started" if world.cluster.is_standalone else "has joined the cluster"
+        world.log_event("node-up", f"{world.cluster.nodes[node].name} {outcome}", node=node)
     isolation.end(world, node)
     if is_quarantined:
         quarantine.begin_drain(world, node)

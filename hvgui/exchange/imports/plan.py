@@ -34,7 +34,7 @@ from hvgui.requests.checks.incoming_vm import ExportFacts, free_folder, without_
 from hvgui.requests.checks.new_vm_checks import files_of, next_id
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.create_and_delete import has_generation_2
-from hvgui.requests.vms.import_and_clone import ImportVm
+from hvgui.requests.vms.import_and_clone import ImportVm, without_role_on_host
 
 _Id = TypeVar("_Id", NodeId, NetworkId)
 _NO_NETWORKS: Mapping[str, NetworkId | None] = {}
@@ -170,7 +170,8 @@ class _ImportPlanner:
                 "operating system."
             )
             found_vm = replace(found_vm, machine=_as_generation_1(found_vm.machine))
-        found_vm = replace(found_vm, machine=self._with_version(found_vm.machine))
+        machine = without_role_on_host(cluster, found_vm.machine)
+        found_vm = replace(found_vm, machine=self._with_version(machine))
         self._found_vm = found_vm
         self._former_locations = {disk.key: disk.home for disk in found_vm.disks}
         self._taken = files_of(cluster)

@@ -90,7 +90,7 @@ def host_room(cluster: Cluster, like: VmId | NewVmSize) -> VmRoom:
         count = 0
         why = f"It isn't known how much memory is free, because {gap_clause(cluster, gaps[0])}."
     return VmRoom(
-        like=model and model.id,
+        like=model.id if model else None,
         name=model.name if model else "",
         size=size,
         vms=count,

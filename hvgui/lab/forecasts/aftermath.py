@@ -64,7 +64,7 @@ def aftermath_of(before: Cluster, after: World, offline: Sequence[VmId] | None =
             node.id: NodeAfterward(node.is_up, shares.get(node.id, 0.0), node.id in overloaded)
             for node in cluster.nodes.values()
         },
-        has_quorum=bool(quorum_status(cluster).active),
+        has_quorum=cluster.is_standalone or bool(quorum_status(cluster).active),
     )
 
 
@@ -91,6 +91,8 @@ def failure_brief(
     has the color of their verdict.
     """
     before = trial.before
+    if before.is_standalone and failure is not None:
+        return _host_failure_brief(before, aftermath)
     restarts = replace(restarts, down_seconds=max((fate.down_seconds or 0.0 for fate in trial.fates), default=0.0))
     verdict = None if failure is None else _verdict(trial, failure)
     stay_offline = sorted(set(aftermath.offline).difference(aftermath.made_room))
@@ -131,6 +133,15 @@ def failure_brief(
         return brief_of(sentence, rating, remarks, details)
     brief = replace(brief_of(sentence, rating, details=details), remarks=tuple(remarks))
     return judged(brief, Remark(verdict.rating, failure_sentence(before, verdict)))
+
+
+def _host_failure_brief(host: Cluster, aftermath: Aftermath) -> Brief:
+    """Return what the failure of a standalone host does, and which VMs come back with it."""
+    (restart,) = assess(host).about(Aspect.HOST_RESTART)
+    if not aftermath.offline:
+        return Brief("No VM is running.", Rating.GOOD)
+    sentence = f"{vm_names(host, aftermath.offline)} will be offline until {host.name} is back."
+    return Brief(sentence, Rating.BAD, (Remark(restart.rating, restart.sentence),))
 
 
 def _restart_remarks(

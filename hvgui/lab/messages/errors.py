@@ -6,7 +6,8 @@ import logging
 from concurrent.futures import Future, InvalidStateError
 from typing import TypeVar
 
-from hvgui.requests.core.problems import Problem, warning
+from hvgui.cluster.cluster import Cluster
+from hvgui.requests.core.problems import Problem, no_cluster_problem, warning
 
 READ_ONLY = Problem("read-only", "This lab is read-only.", "Save it under another name to continue.")
 FOLLOWED = Problem(
@@ -58,6 +59,16 @@ CLOSED = "The lab has been closed."
 
 class LabError(Exception):
     """An error about a lab or its file, with a message for the user."""
+
+
+class NoClusterError(LabError):
+    """Something that only a failover cluster has was asked of a standalone host."""
+
+
+def require_cluster(cluster: Cluster, subject: str) -> None:
+    """Raise NoClusterError for a standalone host. `subject` begins the message: `Validation`."""
+    if cluster.is_standalone:
+        raise NoClusterError(no_cluster_problem(cluster, subject).message)
 
 
 class DamagedLabError(LabError):

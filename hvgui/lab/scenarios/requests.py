@@ -37,7 +37,7 @@ from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.lab.importing.further_readings import read_more, readings_to_extend
 from hvgui.lab.scenarios.cluster import link_speed
 from hvgui.lab.scenarios.fields import key_of, read_field, with_given_fields
-from hvgui.lab.scenarios.toml_tables import Table, find_matching, find_one
+from hvgui.lab.scenarios.toml_tables import ScenarioError, Table, find_matching, find_one
 from hvgui.lab.scenarios.vms import FAILOVER_READERS, RESOURCE_READERS, Reader, read_clients, read_load
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
@@ -48,7 +48,7 @@ from hvgui.requests.core.entered import (
     ENTERABLE,
     service_key,
 )
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.problems import blockers, no_cluster_problem
 from hvgui.requests.core.request import Request, vm_name
 from hvgui.requests.failover.quorum import SetHeartbeat
 from hvgui.requests.failover.repairs import Repair
@@ -131,6 +131,19 @@ def requests_of(table: Table, record: ClusterRecord, at_ns: int = 0) -> list[Tim
     names = {name: name for name in REQUEST_TYPES}
     do = table.needed("do", table.choice("do", names))
     kind = REQUEST_TYPES[do]
+    try:
+        requests = _requests_of_kind(kind, table, record)
+    except ScenarioError:
+        if kind.needs_cluster and record.is_standalone:
+            # No other values would help.
+            raise table.error(no_cluster_problem(Cluster(record), "this").message) from None
+        raise
+    return [TimedRequest(at_ns, do, request) for request in requests]
+
+
+def _requests_of_kind(
+    kind: type[Request], table: Table, record: ClusterRecord
+) -> list[Request | CancelOf | NamedSnapshot]:
     if issubclass(kind, CancelRequest):
         vms = _read_vms(table, record)
         requests: list[Request | CancelOf | NamedSnapshot] = [CancelOf(vm.id) for vm in vms]
@@ -139,7 +152,7 @@ def requests_of(table: Table, record: ClusterRecord, at_ns: int = 0) -> list[Tim
     else:
         requests = [_read_request(kind, table, record, None)]
     table.close()
-    return [TimedRequest(at_ns, do, request) for request in requests]
+    return requests
 
 
 def _is_about_vm(kind: type[Request], table: Table) -> bool:

@@ -92,6 +92,8 @@ def check_conditions(cluster: Cluster, request: Request, problems: Sequence[Prob
     if any(problem.code in _OBJECT_IS_GONE for problem in problems):
         return []
     conditions = conditions_of(request)
+    if cluster.is_standalone:
+        conditions = tuple(condition for condition in conditions if not condition.needs_cluster)
     is_refused = bool(blockers(tuple(problems)))
     reasons = unknown_reasons(cluster, request) if conditions and not is_refused else []
     checked = []

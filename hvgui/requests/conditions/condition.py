@@ -61,6 +61,8 @@ class Condition(Generic[R]):
     applies: Callable[[Cluster, R], bool] | None = None
     """Whether it concerns this request at all. None: always."""
     fix: Callable[[Cluster, R, Problem], Fix | None] | None = None
+    needs_cluster: bool = False
+    """Whether only a failover cluster has it. A standalone host doesn't list it."""
 
     def covers(self, problem: Problem) -> bool:
         """Return whether a problem says that it doesn't hold."""

@@ -169,7 +169,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
     ),
     Condition(
         "I10",
-        "The copy gets its own name, folder and cluster role",
+        "The copy gets its own name, folder and role",
         Handling.REFUSES,
         "Enter a name that no VM or role has.",
         codes=("name-taken", "id-taken"),

@@ -172,6 +172,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "Enter smaller sizes, or add memory to the nodes.",
         codes=("vm-too-large",),
         applies=_takes_more,
+        needs_cluster=True,
     ),
     Condition(
         "Y11",

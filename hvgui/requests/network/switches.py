@@ -17,7 +17,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.bases import JoinedRequest
-from hvgui.requests.core.needs import Facts
+from hvgui.requests.core.needs import Facts, Needs
 from hvgui.requests.core.powershell import (
     NOTHING,
     asked,
@@ -249,6 +249,12 @@ class RemoveSwitch(JoinedRequest, frozen=True, tag="remove-switch"):
         nodes = self.nodes or [node for node in cluster.nodes if before.is_on(node)]
         return (*_cut_off_warnings(cluster, nodes, f"Deleting {self.switch}"), *problems)
 
+    def needs(self, cluster: Cluster) -> Iterator[Needs]:
+        # Any VM there may use the switch, if its adapters weren't read.
+        nodes = self.nodes or tuple(cluster.nodes)
+        vms = [cluster.vms[vm] for node in nodes for vm in sorted(cluster.vms_on(node))]
+        yield Needs({Topic.VM_ADAPTERS: ("switch-in-use",)}, vms, nodes)
+
     def _user_problems(self, cluster: Cluster) -> Iterator[Problem]:
         """Return the problem that running VMs use the switch, because Hyper-V keeps it then."""
         nodes = set(self.nodes or cluster.nodes)
@@ -344,6 +350,8 @@ def _cut_off_warnings(cluster: Cluster, nodes: Sequence[NodeId], change: str) ->
         names = list_names([cluster.nodes[node].name for node in nodes], 6)
         text = f"{change} can cut {names} off the network."
         remedy = "If a node has its own address there, make this change at its console, after a drain."
+        if cluster.is_standalone:
+            remedy = "If the host has its own address there, make this change at its console."
         yield warning("cuts-off-nodes", text, remedy)
 
 

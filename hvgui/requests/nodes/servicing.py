@@ -26,11 +26,14 @@ def _is_update_name(name: str) -> bool:
     return name.strip() == name and name.isprintable() and 0 < len(name) <= _LONGEST_UPDATE
 
 
-def _skipped_restart_warning(node: Node, action: str) -> tuple[Problem, ...]:
+def _skipped_restart_warning(cluster: Cluster, node: Node, action: str) -> tuple[Problem, ...]:
+    if not node.has_power:
+        return ()
+    if cluster.is_standalone:
+        text = f"{node.name} would have to be {action}, and its VMs with it. The lab leaves that out."
+        return (warning("restart-not-simulated", text, "Shut down the host to try it."),)
     text = f"{node.name} would have to be drained and {action}. The lab leaves that out."
-    if node.has_power:
-        return (warning("restart-not-simulated", text, "Use Plan maintenance to try it."),)
-    return ()
+    return (warning("restart-not-simulated", text, "Use Plan maintenance to try it."),)
 
 
 def _last_step(cluster: Cluster, node: NodeId) -> str:
@@ -73,11 +76,13 @@ class InstallUpdates(NodeRequest, frozen=True, tag="install-updates"):
             return (Problem("node-down", text, "Bring the node up first."),)
         if self.changed(node).installation == node.installation:
             return (Problem("nothing-to-do", f"{node.name} already has {self._listed(3)}."),)
-        return _skipped_restart_warning(node, "restarted")
+        return _skipped_restart_warning(cluster, node, "restarted")
 
     def statements(self, cluster: Cluster) -> str:
         updates = self._listed(len(self.updates))
         name = node_name(cluster, self.node)
+        if cluster.is_standalone:
+            return comment(f"Install {updates} on {name}, and restart it.")
         then = _last_step(cluster, self.node)
         return comment(f"Drain {name}, install {updates}, restart it, and {then}.")
 
@@ -146,7 +151,7 @@ class AddNodeMemory(NodeMemoryRequest, frozen=True, tag="add-node-memory"):
         if self.memory_bytes <= node.memory_bytes:
             text = f"{node.name} already has {format_bytes(node.memory_bytes)} of memory."
             return (Problem("memory", text, "Enter more than that."),)
-        return _skipped_restart_warning(node, "shut down")
+        return _skipped_restart_warning(cluster, node, "shut down")
 
     def _problems_without_present_size(self, cluster: Cluster, node: Node) -> tuple[Problem, ...]:
         """All that is known is that the node holds its VMs."""
@@ -156,10 +161,12 @@ class AddNodeMemory(NodeMemoryRequest, frozen=True, tag="add-node-memory"):
             return (Problem("memory", text, "Enter more than that."),)
         text = f"The memory of {node.name} wasn't read, so it isn't known whether that is more."
         unread = warning("not-read", text, "Look that up first, or read the cluster again.")
-        return (unread, *_skipped_restart_warning(node, "shut down"))
+        return (unread, *_skipped_restart_warning(cluster, node, "shut down"))
 
     def statements(self, cluster: Cluster) -> str:
         name = node_name(cluster, self.node)
         size = format_bytes(self.memory_bytes)
+        if cluster.is_standalone:
+            return comment(f"Shut down {name}, extend its memory to {size}, and start it.")
         then = _last_step(cluster, self.node)
         return comment(f"Drain {name} and shut it down. Extend its memory to {size}, start it, and {then}.")

@@ -52,7 +52,7 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         if busy:
             return busy
         problems: tuple[Problem, ...] = ()
-        if node.is_up:
+        if node.is_up and not cluster.is_standalone:
             problems = StopClusterService(self.node).stop_problems(cluster, state, powers_off=True)
         elif state is NodeState.ISOLATED and still_there(cluster, self.node):
             problems = tuple(no_drain_warnings(cluster, self.node))
@@ -61,18 +61,20 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
             return problems
         verb = "isn't" if len(unclustered) == 1 else "aren't"
         text = f"{vm_names(cluster, unclustered)} {verb} clustered, and will be unavailable"
+        if cluster.is_standalone:
+            text = f"{vm_names(cluster, unclustered)} will be unavailable"
         stops = [(cluster.vms[vm], cluster.vms[vm].automatic.stop) for vm in unclustered]
         unavailable = warning("not-clustered", f"{text} until {node.name} is powered on.")
         return (*problems, unavailable, *stop_warnings(cluster, stops))
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
-        if cluster.nodes[self.node].is_up:
+        if cluster.nodes[self.node].is_up and not cluster.is_standalone:
             yield from StopClusterService(self.node).effects(cluster)
         yield from restarting_nodes(cluster, (self.node,))
 
     def statements(self, cluster: Cluster) -> str:
         is_up = self.node in cluster.nodes and cluster.nodes[self.node].is_up
-        stop = stop_service_commands(cluster, self.node) if is_up else ""
+        stop = stop_service_commands(cluster, self.node) if is_up and not cluster.is_standalone else ""
         return steps(stop, f"Stop-Computer -ComputerName {quoted(node_name(cluster, self.node))} -Force")
 
 

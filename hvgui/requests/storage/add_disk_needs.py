@@ -30,7 +30,8 @@ _SCRIPT_CHECKS = "The script checks that before it changes anything."
 
 def add_disk_blind_spots(cluster: Cluster, vm: VirtualMachine, *, uses_files: bool) -> Iterator[JobBlindSpot]:
     """Yield what can't be seen about new disks of a VM. Only a pass-through disk uses no file."""
-    why = "Only trying shows that. On a share, the accounts of all nodes need full control."
+    accounts = "the host's account needs" if cluster.is_standalone else "the accounts of all nodes need"
+    why = f"Only trying shows that. On a share, {accounts} full control."
     yield JobBlindSpot(("file-rights",), "rights on the disk's file", why)
     yield JobBlindSpot(("unused-in-guest",), "whether the guest brings the disk online", _guest_advice(cluster, vm))
     if not is_imported(cluster):

@@ -266,7 +266,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         if self.iso:
             drive = "Get-VMDvdDrive | Set-VMDvdDrive" if self.generation == 1 else "Add-VMDvdDrive"
             yield f"{vm} | {drive} -Path {quoted(self.iso)}"
-        if self.is_clustered:
+        if self.gets_role(cluster):
             yield f"Add-ClusterVirtualMachineRole -VMName {quoted(self.name)}"
         if self.then_start:
             yield f"{vm} | Start-VM"
@@ -306,7 +306,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
             yield f"Connect it to {switch}."
         if self.iso:
             yield f"Insert {self.iso} in its DVD drive."
-        if self.is_clustered:
+        if self.gets_role(cluster):
             yield "Then add it to the cluster."
         if self.then_start:
             yield "Start it."
@@ -329,6 +329,10 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
     def is_clustered(self) -> bool:
         """Return whether other nodes could host the VM. They can't if its disk is on its node's own storage."""
         return not self.size_bytes or self.volume is not None or self.lun is not None
+
+    def gets_role(self, cluster: Cluster) -> bool:
+        """Return whether it's added to the cluster. A standalone host has none to add it to."""
+        return self.is_clustered and not cluster.is_standalone
 
 
 def _root_of(folder: str) -> str:
@@ -354,7 +358,7 @@ def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
         memory=GuestMemory(wish.memory_settings(cluster)),
         adapters=(_adapter(cluster, wish),),
         guest=_new_guest(cluster, wish.system),
-        highly_available=wish.is_clustered,
+        highly_available=wish.gets_role(cluster),
         generation=wish.generation,
     )
     if wish.workload in WORKLOADS:

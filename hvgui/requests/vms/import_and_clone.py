@@ -75,8 +75,9 @@ class ImportVm(JoinedRequest, frozen=True, tag="import-vm"):
 
     def incoming(self, cluster: Cluster) -> IncomingVm:
         """Return the VM that this brings into the cluster."""
+        machine = without_role_on_host(cluster, self.machine)
         return IncomingVm(
-            planned=self.machine if self.to_folder else _without_made_up_paths(cluster, self.machine),
+            planned=machine if self.to_folder else _without_made_up_paths(cluster, machine),
             export=self.export,
             is_copy=self._has_new_id(),
             copies_files=self.copies,
@@ -302,6 +303,13 @@ def _state_problem(cluster: Cluster | None, vm: VirtualMachine, verb: str, may_r
 def _arrival_problems(cluster: Cluster, incoming: IncomingVm) -> tuple[Problem, ...]:
     as_new_vm = machine_problems(cluster, incoming.vm, will_start=incoming.then_start)
     return import_problems(cluster, incoming, as_new_vm)
+
+
+def without_role_on_host(cluster: Cluster, machine: VirtualMachine) -> VirtualMachine:
+    """Return an exported VM as it arrives. A standalone host has no role for one that was clustered."""
+    if cluster.is_standalone and machine.highly_available:
+        return replace(machine, highly_available=False)
+    return machine
 
 
 def _without_made_up_paths(cluster: Cluster, machine: VirtualMachine) -> VirtualMachine:

@@ -24,6 +24,7 @@ _OF_ORIGINAL: Facts = {
     Topic.VIRTUAL_TPMS: ("no-tpm-certificates",),
 }
 _LEFTOVERS = "files and planned VMs that belong to no VM of the cluster"
+_LEFTOVERS_OF_HOST = "files and planned VMs that belong to no VM of the host"
 _SCRIPT_CHECKS = "The script checks this before it imports anything."
 
 
@@ -49,8 +50,9 @@ def arrival_blind_spots(cluster: Cluster, incoming: IncomingVm) -> Iterator[JobB
         yield JobBlindSpot(("copied-tpm",), "software that relies on the original's IDs", why)
     if not is_imported(cluster):
         return
-    yield JobBlindSpot(("folder-in-use",), _LEFTOVERS, f"Files that belong to no VM aren't read. {_SCRIPT_CHECKS}")
-    yield JobBlindSpot(("planned-vm",), _LEFTOVERS, f"Planned VMs aren't read. {_SCRIPT_CHECKS}")
+    leftovers = _LEFTOVERS_OF_HOST if cluster.is_standalone else _LEFTOVERS
+    yield JobBlindSpot(("folder-in-use",), leftovers, f"Files that belong to no VM aren't read. {_SCRIPT_CHECKS}")
+    yield JobBlindSpot(("planned-vm",), leftovers, f"Planned VMs aren't read. {_SCRIPT_CHECKS}")
     if incoming.vm.tpm_guardians and any(node.tpm_certificates is None for node in cluster.nodes.values()):
         why = "The certificates of some nodes weren't read."
         yield JobBlindSpot(("no-tpm-certificates",), "the certificates for virtual TPMs", why, is_unread=True)

@@ -98,7 +98,7 @@ def _of_dynamic_memory(cluster: Cluster, vm: VirtualMachine) -> Iterator[JobBlin
 
 
 def _of_more_memory(cluster: Cluster, vm: VirtualMachine) -> Iterator[JobBlindSpot]:
-    if not vm.assigned_bytes:
+    if not vm.assigned_bytes and not cluster.is_standalone:
         why = "The VM only counts for N-1 capacity once it runs."
         yield JobBlindSpot(("vm-too-large",), "N-1 capacity once the VM runs", why)
     if is_imported(cluster) and reserves_memory_file(cluster.profile, vm):

@@ -88,6 +88,24 @@ def _sound_text(release: str) -> str:
     return json.dumps(inventory | {section: [] for section in empty})
 
 
+def sound_host() -> Json:
+    """Return the first node alone, as a standalone host with its two VMs on a drive of its own."""
+    inventory: Json = json.loads(_sound_text("2019").replace(r"C:\\ClusterStorage\\Data1", r"D:\\VMs"))
+    host = inventory["hosts"][0]
+    host["Services"] = host["Services"][1:]
+    host["VMHost"] |= {"VirtualMachinePath": r"D:\VMs", "VirtualHardDiskPath": r"D:\VMs\Disks"}
+    host["Drives"] = [{"Path": "D:\\", "Size": 6 * TIB, "FreeSpace": 5 * TIB, "FileSystem": "NTFS"}]
+    vms = [vm | {"IsClustered": False, "AutomaticStartAction": "StartIfRunning"} for vm in inventory["vms"][:2]]
+    kept = ("format", "version", "collected", "problems", "checkpointEvents", "replicaCertificates")
+    sections = {"standalone": True, "hosts": [host], "vms": vms, "errorLogs": inventory["errorLogs"][:1]}
+    return {section: inventory[section] for section in kept} | sections
+
+
+def sound_one(*, is_host: bool) -> Json:
+    """Return the sound cluster, or the sound host."""
+    return sound_host() if is_host else sound_inventory()
+
+
 def _guid(number: int) -> str:
     return f"77aa77aa-0000-4000-8000-{number:012}"
 
@@ -281,9 +299,15 @@ class Fact(NamedTuple):
 
     path: str
     entries: tuple[int, ...] = ()
+    is_of_host: bool = False
 
     def __str__(self) -> str:
-        return f"{self.path} {','.join(map(str, self.entries))}".strip()
+        name = f"{self.path} {','.join(map(str, self.entries))}".strip()
+        return f"{name} of a host" if self.is_of_host else name
+
+    def sound(self) -> Json:
+        """Return the sound inventory that has it."""
+        return sound_one(is_host=self.is_of_host)
 
     @property
     def name(self) -> str:
@@ -301,7 +325,7 @@ class Fact(NamedTuple):
 
     def changed_to(self, value: object) -> Json:
         """Return the sound inventory with another value of it, or without it."""
-        inventory = sound_inventory()
+        inventory = self.sound()
         for holder in self.holders(inventory):
             if value is ABSENT:
                 del holder[self.name]
@@ -311,7 +335,7 @@ class Fact(NamedTuple):
 
     def bad_values(self) -> Iterator[object]:
         """Yield values that may be bad."""
-        sound = self.holders(sound_inventory())[0][self.name]
+        sound = self.holders(self.sound())[0][self.name]
         if isinstance(sound, bool):
             yield not sound
         elif isinstance(sound, int):
@@ -332,7 +356,7 @@ class Fact(NamedTuple):
     @property
     def is_keyword(self) -> bool:
         """Whether its values are words that Windows may add to."""
-        is_text = isinstance(self.holders(sound_inventory())[0][self.name], str)
+        is_text = isinstance(self.holders(self.sound())[0][self.name], str)
         return is_text and (bool(properties()[self.path].bad) or self.name in _KEYWORDS)
 
 
@@ -340,13 +364,13 @@ def _as_entries(value: object) -> list[Json]:
     return [entry for entry in (value if isinstance(value, list) else [value]) if isinstance(entry, dict)]
 
 
-def all_facts() -> list[Fact]:
+def all_facts(*, is_host: bool = False) -> list[Fact]:
     """Return each row of the table of properties that the sound inventory has, for each object of the requests."""
-    inventory = sound_inventory()
+    inventory = sound_one(is_host=is_host)
     facts = []
     for path in properties():
         section, dot, _ = path.partition(".")
-        candidates = (Fact(path, entries) for entries in _ENTRIES.get(section, ((),)))
+        candidates = (Fact(path, entries, is_host) for entries in _ENTRIES.get(section, ((),)))
         facts += (
             fact for fact in candidates if dot and fact.name not in (*_NAMES, *_KINDS) and fact.holders(inventory)
         )

@@ -32,7 +32,9 @@ from withheld_facts import (
     Json,
     all_facts,
     cluster_of,
+    sound_host,
     sound_inventory,
+    sound_one,
 )
 
 VALUES: dict[str, Json] = {
@@ -71,6 +73,12 @@ VALUES: dict[str, Json] = {
     "set-switch": {"switch": "Guests", "name": "Shops"},
 }
 """What a request needs beyond its VM, its nodes and its volume."""
+VALUES_OF_HOST: dict[str, Json] = VALUES | {
+    "add-disks": {"disks": [{"kind": "fixed", "name": "more", "size": "50 GB", "node": SOURCE}]},
+    "clone-vm": {"name": "TWIN", "generalised": True, "then_start": True},
+    "move-storage": {"to": SOURCE, "folder": r"D:\Other"},
+    "new-vm": {"name": "NEW", "then_start": True},
+}
 NEED_OTHER_OBJECTS = {
     *("add-csv", "add-file-share", "create-lun", "extend-lun", "move-lun", "present-lun"),
     *("set-reservations", "set-san-network", "create-volume", "replace-drive", "set-repair-speed"),
@@ -88,7 +96,7 @@ SETTLED = {
     "vms.MemoryStartup": "a running VM with static memory has what it started with",
 }
 """Why the absence of a fact may go unmentioned here, beyond what the table of properties says."""
-OF_RUNNING_VMS = {"vms-there", "boot-disk"}
+OF_RUNNING_VMS = {"vms-there", "boot-disk", "switch-in-use"}
 """These refusals stand, because the memory and the role of the VM show that it runs."""
 _OF_VMS = ("vms.", "groups.", "resources.")
 _TAKE_MEMORY = {"vms.State"}
@@ -123,11 +131,12 @@ def answer_to(cluster: Cluster, kind: str, values: Json) -> Answer | None:
     return Answer(problems, () if blockers(problems) else not_checked(cluster, (request,)))
 
 
-def _candidates(kind: str) -> Iterator[Json]:
+def _candidates(kind: str, *, is_host: bool) -> Iterator[Json]:
     required = {field.name for field in msgspec.structs.fields(REQUEST_TYPES[kind]) if field.required}
     for vm in (RUNNING_VM, STOPPED_VM):
         objects = {"vm": vm, "node": SOURCE, "to": TARGET, "volume": "Data1"}
-        yield {key: name for key, name in objects.items() if key in required} | VALUES.get(kind, {})
+        values = (VALUES_OF_HOST if is_host else VALUES).get(kind, {})
+        yield {key: name for key, name in objects.items() if key in required} | values
 
 
 def _is_real(kind: str) -> bool:
@@ -136,13 +145,15 @@ def _is_real(kind: str) -> bool:
 
 
 @cache
-def examples() -> dict[str, Json]:
+def examples(*, is_host: bool = False) -> dict[str, Json]:
     """Return values for each kind of request. Where possible, the sound cluster accepts them."""
-    cluster = cluster_of(sound_inventory())
+    cluster = cluster_of(sound_one(is_host=is_host))
     accepted: dict[str, Json] = {}
     refused: dict[str, Json] = {}
     for kind in filter(_is_real, REQUEST_TYPES):
-        for values in _candidates(kind):
+        if is_host and REQUEST_TYPES[kind].needs_cluster:
+            continue
+        for values in _candidates(kind, is_host=is_host):
             if answer := answer_to(cluster, kind, values):
                 (refused if answer.is_refused else accepted).setdefault(kind, values)
     return refused | accepted
@@ -150,23 +161,25 @@ def examples() -> dict[str, Json]:
 
 def answers(inventory: Json, kinds: set[str] | None = None) -> dict[str, Answer]:
     cluster = cluster_of(inventory)
-    asked = {kind: values for kind, values in examples().items() if kinds is None or kind in kinds}
+    all_examples = examples(is_host="standalone" in inventory)
+    asked = {kind: values for kind, values in all_examples.items() if kinds is None or kind in kinds}
     found = {kind: answer_to(cluster, kind, values) for kind, values in asked.items()}
     return {kind: answer for kind, answer in found.items() if answer is not None}
 
 
 @cache
-def sound_answers() -> dict[str, Answer]:
-    return answers(sound_inventory())
+def sound_answers(*, is_host: bool = False) -> dict[str, Answer]:
+    return answers(sound_one(is_host=is_host))
 
 
 @cache
 def endangered_by(fact: Fact) -> set[str]:
     """Return the requests that some bad value of a fact refuses, gives a new warning, or makes possible."""
     kinds: set[str] = set()
+    all_sound = sound_answers(is_host=fact.is_of_host)
     for value in fact.bad_values():
-        for kind, answer in answers(fact.changed_to(value), sound_answers().keys() - kinds).items():
-            sound = sound_answers()[kind]
+        for kind, answer in answers(fact.changed_to(value), all_sound.keys() - kinds).items():
+            sound = all_sound[kind]
             is_changed = not answer.is_refused if sound.is_refused else answer.codes - sound.codes
             if is_changed:
                 kinds.add(kind)
@@ -177,13 +190,15 @@ def is_settled(fact: Fact) -> bool:
     return fact.is_settled or fact.path in SETTLED
 
 
-def faults_of(found: dict[str, Answer], *, must_warn: bool) -> Iterator[str]:
+def faults_of(found: dict[str, Answer], *, must_warn: bool, is_host: bool = False) -> Iterator[str]:
     for kind, answer in found.items():
-        sound = sound_answers()[kind]
+        sound = sound_answers(is_host=is_host)[kind]
         if answer.is_refused:
             code = blockers(answer.problems)[0].code
             if not sound.is_refused or code not in OF_RUNNING_VMS:
                 yield f"{kind} is refused: {code}"
+        elif sound.is_refused and (answer.is_unknown or (answer.not_checked and not must_warn)):
+            continue  # The absence is told, beside the usual warnings that the refusal hid.
         elif answer.codes - sound.codes:
             yield f"{kind} is told {answer.codes - sound.codes}"
         elif not answer.is_unknown and (must_warn or answer.not_checked == sound.not_checked):
@@ -207,18 +222,26 @@ def test_sound_inventory_has_no_unknown_and_few_things_that_were_not_checked(rel
         assert len(answer.not_checked) <= 4, kind
 
 
-@pytest.mark.quick_cases("vms.DvdDrives 0", "hosts.ClockOffsetSeconds 1")
-@pytest.mark.parametrize("fact", all_facts(), ids=str)
+def test_sound_host_has_no_unknown_and_accepts_the_jobs_without_a_warning() -> None:
+    found = answers(sound_host())
+    assert [kind for kind, answer in found.items() if answer.is_unknown] == []
+    for kind in ("add-disks", "set-memory", "take-snapshot", "start", "shut-down"):
+        assert found[kind].problems == (), kind
+
+
+@pytest.mark.quick_cases("vms.DvdDrives 0", "hosts.ClockOffsetSeconds 1", "hosts.Drives.FreeSpace 0 of a host")
+@pytest.mark.parametrize("fact", [*all_facts(), *all_facts(is_host=True)], ids=str)
 def test_withheld_fact_changes_the_answers_that_its_bad_values_change(fact: Fact) -> None:
     kinds = endangered_by(fact)
     if not kinds:
         return
     faults = []
     if not is_settled(fact):
-        faults += (f"absent: {fault}" for fault in faults_of(answers(fact.changed_to(ABSENT), kinds), must_warn=False))
+        found = answers(fact.changed_to(ABSENT), kinds)
+        faults += (f"absent: {fault}" for fault in faults_of(found, must_warn=False, is_host=fact.is_of_host))
     if fact.is_keyword:
         found = answers(fact.changed_to("Unheard"), kinds)
-        faults += (f"unknown word: {fault}" for fault in faults_of(found, must_warn=True))
+        faults += (f"unknown word: {fault}" for fault in faults_of(found, must_warn=True, is_host=fact.is_of_host))
     assert not faults, "; ".join(faults)
 
 

@@ -39,7 +39,8 @@ def stop_cleanly(world: World, node: NodeId, level: Level = Level.WARNING) -> No
     votes.hand_over_votes(world, node)
     membership.stop_service(world, node, NodeState.DOWN)
     cluster.put(replace(cluster.nodes[node], resumes_paused=paused))
-    world.log_event("service-stopped", f"The Cluster service on {record.name} was stopped", level, node=node)
+    service = "Hyper-V" if cluster.is_standalone else "The Cluster service"
+    world.log_event("service-stopped", f"{service} on {record.name} was stopped", level, node=node)
     _finish_leaving(world, node, was_active=was_active)
 
 

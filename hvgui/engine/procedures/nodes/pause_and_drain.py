@@ -64,12 +64,9 @@ def drain(world: World, node: NodeId, kind: DrainKind, targets: tuple[tuple[VmId
         DrainKind.SAVE_POWER: " before it is turned off by power optimization",
     }
     reason = EventReason.POWER_OPTIMIZATION if kind is DrainKind.SAVE_POWER else None
-    world.log_event(
-        "drain-began",
-        f"{record.name} is being drained{purposes.get(kind, '')}",
-        node=node,
-        details=EventDetails(reason=reason),
-    )
+    if not world.cluster.is_standalone:  # A host only passes through here when it shuts down, with nothing to move.
+        text = f"{record.name} is being drained{purposes.get(kind, '')}"
+        world.log_event("drain-began", text, node=node, details=EventDetails(reason=reason))
     if kind is DrainKind.PAUSE:
         pool.begin_storage_maintenance(world, node)
     world.pending.placement_changed()
