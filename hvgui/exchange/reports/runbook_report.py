@@ -77,7 +77,7 @@ def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:
     if partly := sum(bool(step.instructions) and not step.is_by_hand for step in runbook.steps):
         steps += f", {partly} partly manual"
     return (
-        ("Cluster", f"{runbook.cluster}, Windows Server {runbook.platform}"),
+        runbook.target,
         (runbook.origin, f"{runbook.rehearsed}, {runbook.lab}"),
         ("Inventory", runbook.inventory or "None (the lab didn't start from an inventory)"),
         ("Duration", f"{runbook.duration}, {steps}, and a final check"),

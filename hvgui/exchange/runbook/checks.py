@@ -161,6 +161,8 @@ def is_healthy(cluster: Cluster, stopped: Iterable[VmId]) -> tuple[str, ...]:
 
     `stopped` has the VMs that may be offline, because they were stopped or failed in the rehearsal.
     """
+    if cluster.is_standalone:
+        return ()
     names = quoted_list(role_name(cluster, vm) for vm in stopped)
     return f"Assert-StillOnline {names}".rstrip(), has_witness(cluster), *has_storage(cluster, is_direct=True)
 

@@ -81,6 +81,8 @@ def _import_leftovers(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator
     vm = incoming.vm
     node = node_name(cluster, vm.owner)
     unfinished = f"The VM {vm.name} on {node}, which may lack its role and its networks."
+    if cluster.is_standalone:
+        unfinished = f"The VM {vm.name} on {node}, which may lack its networks."
     if incoming.is_generalized:
         unfinished += " Don't connect it before it's generalized."
     yield left_if(f"Get-VMCount {quoted(vm.name)}", unfinished)

@@ -6,10 +6,14 @@ import functools
 import re
 from collections.abc import Iterable, Mapping
 
+from hvgui.requests.core.cmdlet_renaming import with_cmdlets_renamed
 from hvgui.shipped import shipped_folder
 
 _FOR_ALL_RELEASES = ("functions.ps1", "progress.ps1", "preflight.ps1")
 _SINCE_2012 = ("since-2012.ps1", "add-disk.ps1", "files.ps1", "space.ps1", "pool.ps1", "importing.ps1", "addresses.ps1")
+_FOR_HOSTS = "host.ps1"
+_WITHOUT_WINRM = {"Get-CimInstance": "Get-HostInstance", "Invoke-Command": "Invoke-OnHost"}
+"""The cmdlets that need WinRM even for this computer, and the functions of host.ps1 that don't."""
 
 _FUNCTION = re.compile(r"^function (?P<name>[\w-]+)(?:[^\n]*\}$|.*?^\}$)", re.MULTILINE | re.DOTALL)
 """A function of one line, or one that ends with a brace in the first column."""
@@ -19,11 +23,21 @@ _NAME = re.compile(r"\$\w+|\b[A-Z]\w+-[A-Z]\w+")
 _IGNORE_ADVICE = re.compile(r"add -Ignore ('.*?')\.")
 
 
-def library_files(*, has_modules: bool) -> tuple[str, ...]:
-    """Return the files that every script of a release has. `has_modules`: it has the Hyper-V module."""
-    if has_modules:
-        return (*_FOR_ALL_RELEASES, *_SINCE_2012)
-    return (*_FOR_ALL_RELEASES, "2008-r2.ps1")
+def library_texts(*more_files: str, has_modules: bool, is_standalone: bool = False) -> list[str]:
+    """Return the text of the files that every script of a release has. `has_modules`: it has the Hyper-V module.
+
+    A later function replaces an earlier one of the same name.
+    """
+    of_release = _SINCE_2012 if has_modules else ("2008-r2.ps1",)
+    texts = [library_text(file) for file in (*_FOR_ALL_RELEASES, *of_release, *more_files)]
+    if is_standalone:
+        return [*map(for_host, texts), library_text(_FOR_HOSTS)]
+    return texts
+
+
+def for_host(code: str) -> str:
+    """Return code that needs no WinRM if it runs on the host itself. It then needs the functions of host.ps1."""
+    return with_cmdlets_renamed(code, lambda cmdlet: _WITHOUT_WINRM.get(cmdlet, cmdlet))
 
 
 def library_text(file: str) -> str:
@@ -31,9 +45,9 @@ def library_text(file: str) -> str:
     return (shipped_folder() / "runbook" / file).read_text(encoding="utf-8").rstrip()
 
 
-def definitions_for(code: str, *, has_modules: bool) -> list[str]:
+def definitions_for(code: str, *, has_modules: bool, is_standalone: bool = False) -> list[str]:
     """Return the lines of the variables and functions that some code needs in a pasted block, and no others."""
-    definitions = _pasted_definitions(has_modules=has_modules)
+    definitions = _pasted_definitions(has_modules=has_modules, is_standalone=is_standalone)
     needed: set[str] = set()
     unread = [code]
     while unread:
@@ -45,17 +59,17 @@ def definitions_for(code: str, *, has_modules: bool) -> list[str]:
 
 
 @functools.cache
-def _pasted_definitions(*, has_modules: bool) -> Mapping[str, str]:
+def _pasted_definitions(*, has_modules: bool, is_standalone: bool) -> Mapping[str, str]:
     """Return the text of each variable and function by its name. Those of pasted.ps1 replace the runbook's."""
     definitions = {found["name"]: found[0] for found in _VARIABLE.finditer(library_text("pasted.ps1"))}
-    for name, text in _functions_in((*library_files(has_modules=has_modules), "pasted.ps1")):
+    for name, text in _functions_in(library_texts("pasted.ps1", has_modules=has_modules, is_standalone=is_standalone)):
         # In a console, the scope of the script is that of the whole session.
         local_text = _COMMENT_LINE.sub("", text).replace("$script:", "$")
         definitions[name] = _IGNORE_ADVICE.sub(r"add \1 to `$Ignore.", local_text)
     return definitions
 
 
-def _functions_in(files: Iterable[str]) -> Iterable[tuple[str, str]]:
-    for file in files:
-        for found in _FUNCTION.finditer(library_text(file)):
+def _functions_in(texts: Iterable[str]) -> Iterable[tuple[str, str]]:
+    for text in texts:
+        for found in _FUNCTION.finditer(text):
             yield found["name"], found[0]

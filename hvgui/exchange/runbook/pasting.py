@@ -10,7 +10,7 @@ from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.exchange.runbook.library import definitions_for
+from hvgui.exchange.runbook.library import definitions_for, for_host
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep, code_of, constant_assignments, with_unique_parameters
 from hvgui.exchange.runbook.preflight import checks_before_copy
 from hvgui.exchange.runbook.script import IS_CONSTRAINED, IS_POWERSHELL_7
@@ -54,8 +54,10 @@ def copied_steps(planned: Sequence[RunbookStep], cluster: Cluster, values: Mappi
         lines.append("Add-OnlineRoles 'Online'")
     for step in planned:
         lines += _step_lines(step, is_last=step is planned[-1])
+    if cluster.is_standalone:
+        lines = [for_host(line) for line in lines]
     code = "\n".join(map(code_of, lines))
-    definitions = definitions_for(code, has_modules=is_2012(cluster))
+    definitions = definitions_for(code, has_modules=is_2012(cluster), is_standalone=cluster.is_standalone)
     typable = (with_typable_literals(line) for line in lines)
     return qualified(as_block((*map(with_typable_literals, _settings(cluster)), *definitions, *typable)))
 
@@ -89,6 +91,10 @@ def _settings(cluster: Cluster) -> Iterator[str]:
     yield "Set-StrictMode -Off"
     yield stop_if(IS_CONSTRAINED, "Nothing was run: application control restricts PowerShell on this computer.")
     yield stop_if(IS_POWERSHELL_7, "Nothing was run: paste this into Windows PowerShell (powershell.exe).")
+    if cluster.is_standalone:
+        yield f"$Cluster = {quoted(address_of(cluster))}"
+        yield "$PSDefaultParameterValues = @{ '*:ErrorAction' = 'Stop' }"
+        return
     if not is_2012(cluster):
         yield f"$Cluster = {quoted(cluster.name)}"
         yield "Import-Module -Name 'FailoverClusters'"

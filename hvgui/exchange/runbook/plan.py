@@ -303,6 +303,20 @@ class Runbook(msgspec.Struct, frozen=True):
     """The checks before the first step, as PowerShell."""
     unfinished: tuple[str, ...] = ()
     """The titles of the requests that are only left out because they are still in progress."""
+    host_product: str = ""
+    """The Windows of one host without a cluster, whose name is then in `cluster`. Empty: it's for a cluster."""
+
+    @property
+    def is_standalone(self) -> bool:
+        """Whether it's for one host without a cluster."""
+        return bool(self.host_product)
+
+    @property
+    def target(self) -> tuple[str, str]:
+        """Return what it runs on, as a label and a text."""
+        if self.is_standalone:
+            return "Host", f"{self.cluster}, {self.host_product}"
+        return "Cluster", f"{self.cluster}, Windows Server {self.platform}"
 
     @property
     def origin(self) -> str:

@@ -38,6 +38,9 @@ _STATES = {NodeState.UP: "Up", NodeState.PAUSED: "Paused"}
 
 def preflight_checks(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
     """Yield the lines of the preflight for a lab's cluster, as it is before the first step and after the last."""
+    if cluster.is_standalone:
+        yield _check("Host", "-Always", "Assert-Host")
+        return
     yield from _with_list("Nodes", "-AtStart", "Test-Nodes", list(_nodes(cluster)))
     is_restored = not cluster.quorum.share_up and at_end.quorum.share_up  # by a step
     yield _check("Witness", "-Advice" if is_restored else "-AtStart", checks.has_witness(cluster))
@@ -62,6 +65,10 @@ def checks_before_copy(planned: Sequence[RunbookStep], cluster: Cluster) -> Iter
 
     The steps check the witness and the volumes themselves. Settings and VMs are only compared for a forecast's sake.
     """
+    if cluster.is_standalone:
+        if not any(step.hosts for step in planned):  # Assert-Hosts includes it
+            yield "Assert-Host"
+        return
     risky = [step for step in planned if step.takes_node_out]
     if not risky:
         return

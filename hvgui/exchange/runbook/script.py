@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.runbook.library import library_files, library_text
+from hvgui.exchange.runbook.library import for_host, library_text, library_texts
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepForecast
 from hvgui.exchange.runbook.plan_text import by_hand_sentences, dependency_sentences, interruption_sentences
 from hvgui.exchange.runbook.timed_commands import timed_run
@@ -31,6 +31,18 @@ if ({IS_POWERSHELL_7}) {{
     exit 1
 }}"""
 
+_HOW_TO_RUN = """\
+Before the first step, a preflight compares the cluster with the lab and lists every problem.
+Each step checks its prerequisites and verifies its result. The script stops if a check fails.
+Run it in Windows PowerShell as a cluster administrator, on a computer with the cluster management tools.
+On a node, use Run as administrator. Under application control, start it by its path instead of with -File."""
+
+_HOW_TO_RUN_ON_HOST = """\
+Before the first step, a preflight checks that this is the right host, and that it still has no cluster.
+Each step checks its prerequisites and verifies its result. The script stops if a check fails.
+Run it in Windows PowerShell on the host, as a member of Hyper-V Administrators or with Run as administrator.
+On another computer, it needs Hyper-V's management tools and Windows Remote Management."""
+
 _WORK_HELP = """\
 .PARAMETER Work
 Your script that installs the updates. It runs on this computer, not on the node, and gets the node's name as its
@@ -52,19 +64,23 @@ MARK = "\ufeff"
 
 def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
     """Return the whole script. `name` is its file name."""
-    files = library_files(has_modules=runbook.has_modules)
+    steps = "\n".join(_steps(runbook))
+    if runbook.is_standalone:
+        steps = for_host(steps)
     parts = [
         "\n".join(_header(runbook, name)),
         "\n".join(_parameters(runbook)),
-        "\n".join(_steps(runbook)),
+        steps,
         "\n".join(("function Invoke-Preflight {", *(f"    {line}" for line in runbook.preflight), "}")),
-        *map(library_text, files),
+        *library_texts(has_modules=runbook.has_modules, is_standalone=runbook.is_standalone),
         "Start-Runbook",
     ]
     return qualified("\n\n".join(parts)) + "\n"
 
 
-def single_step_script(cluster: str, step: RunbookStep, values: Mapping[str, str], *, needs_old_module: bool) -> str:
+def single_step_script(
+    cluster: str, step: RunbookStep, values: Mapping[str, str], *, needs_old_module: bool, is_standalone: bool = False
+) -> str:
     """Return the script with which hvgui itself runs one step of a runbook. `values` are those of its parameters."""
     head = (
         "param([long] $SendBy = 0)",
@@ -73,10 +89,13 @@ def single_step_script(cluster: str, step: RunbookStep, values: Mapping[str, str
         *assignments(step, values),
         _REFUSAL,
         "$ConfirmPreference, $global:ErrorActionPreference = 'None', 'Stop'",
-        *_imports(needs_old_module=needs_old_module),
+        *_imports(needs_old_module=needs_old_module, is_standalone=is_standalone),
     )
-    files = (*library_files(has_modules=True), "single.ps1")
-    return qualified("\n".join((*head, *map(library_text, files), *_step(step, 0.0)))) + "\n"
+    library = library_texts("single.ps1", has_modules=True, is_standalone=is_standalone)
+    call = "\n".join(_step(step, 0.0))
+    if is_standalone:
+        call = for_host(call)
+    return qualified("\n".join((*head, *library, call))) + "\n"
 
 
 def assignments(step: RunbookStep, values: Mapping[str, str]) -> tuple[str, ...]:
@@ -114,7 +133,8 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield f"{title}{runbook.length} on {_help_text(runbook.cluster)}, as {how} in hvgui."
     yield ""
     yield ".DESCRIPTION"
-    yield f"Cluster    {_help_text(runbook.cluster)}, Windows Server {_help_text(runbook.platform)}"
+    subject, description = runbook.target
+    yield f"{subject:<11}{_help_text(description)}"
     yield f"{runbook.origin:<11}{_help_text(runbook.rehearsed)}, {_help_text(runbook.lab)}"
     yield f"Inventory  {_help_text(runbook.inventory) or 'none (the lab started without an inventory)'}"
     yield f"Forecast   {runbook.duration} in total"
@@ -138,10 +158,7 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     for sentence in runbook.left_out:
         yield f"Left out: {_help_text(sentence)}"
     yield ""
-    yield "Before the first step, a preflight compares the cluster with the lab and lists every problem."
-    yield "Each step checks its prerequisites and verifies its result. The script stops if a check fails."
-    yield "Run it in Windows PowerShell as a cluster administrator, on a computer with the cluster management tools."
-    yield "On a node, use Run as administrator. Under application control, start it by its path instead of with -File."
+    yield _HOW_TO_RUN_ON_HOST if runbook.is_standalone else _HOW_TO_RUN
     for parameter in _required_parameters(runbook):
         yield f"It requires -{parameter.name}: {_help_text(parameter.prompt)}"
     has_work = any(line.startswith(WORK) for step in runbook.steps for line in step.run)
@@ -216,7 +233,7 @@ def _parameters(runbook: Runbook) -> Iterator[str]:
     yield f"$rehearsedOn = {quoted(runbook.cluster)}"
     if runbook.has_modules:
         yield ""
-        yield from _imports(needs_old_module=runbook.needs_old_module)
+        yield from _imports(needs_old_module=runbook.needs_old_module, is_standalone=runbook.is_standalone)
     else:
         yield ""
         yield "Import-Module -Name 'FailoverClusters'"
@@ -224,8 +241,11 @@ def _parameters(runbook: Runbook) -> Iterator[str]:
         yield 'if ((Get-Cluster).Name -ne $Cluster) { throw "Run this script on a node of $Cluster." }'
 
 
-def _imports(*, needs_old_module: bool) -> Iterator[str]:
+def _imports(*, needs_old_module: bool, is_standalone: bool) -> Iterator[str]:
     version = " -RequiredVersion 1.1" if needs_old_module else ""
+    if is_standalone:
+        yield f"Import-Module -Name 'Hyper-V'{version}"
+        return
     yield "Import-Module -Name 'FailoverClusters'"
     yield f"Import-Module -Name 'Hyper-V'{version}"
     yield library_text("session.ps1")

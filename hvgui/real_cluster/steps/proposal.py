@@ -153,11 +153,14 @@ def _proposal(request: Request, trial: StepTrial, values: Mapping[str, str]) -> 
         if not values.get(parameter.name, "").strip():
             raise LabError(f"Nothing was sent, because this is missing: {parameter.prompt}.")
     answers = assignments(step, values)
+    script = single_step_script(
+        address_of(before), step, values, needs_old_module=not is_2016(before), is_standalone=before.is_standalone
+    )
     return StepProposal(
         request,
         kind.goal(request, trial.before, trial.after),
         step,
-        script=single_step_script(address_of(before), step, values, needs_old_module=not is_2016(before)),
+        script=script,
         checked=kind.checked(request, before),
         way_back=kind.way_back(request, before),
         change=kind.change(request, trial),

@@ -7,7 +7,7 @@ own cmdlets, such as Where-Object, keep their names.
 
 from __future__ import annotations
 
-import re
+from hvgui.requests.core.cmdlet_renaming import with_cmdlets_renamed
 
 _NOUNS = {
     "Hyper-V": """
@@ -38,20 +38,6 @@ _NOUNS = {
 MODULES = tuple(_NOUNS)
 _MODULE_OF_NOUN = {noun: module for module, nouns in _NOUNS.items() for noun in nouns.split()}
 
-# PowerShell treats typographic quotes as ordinary ones. A doubled quote reads here as two strings in a row.
-_SINGLE = "'\u2018\u2019\u201a\u201b"
-_DOUBLE = '"\u201c\u201d\u201e'
-_IN_CODE = re.compile(
-    rf"""
-    <\#.*?\#> | \#[^\r\n]* | [{_SINGLE}][^{_SINGLE}]*[{_SINGLE}] | `.
-    | (?P<quote>[{_DOUBLE}]) | (?P<open>\() | (?P<close>\))
-    | (?<![\w\\$.:-]) (?P<cmdlet>[A-Z][A-Za-z]+-[A-Z][A-Za-z]+) (?![\w\\.-])
-    """,
-    re.VERBOSE | re.DOTALL,
-)
-_IN_STRING = re.compile(rf"`.|(?P<close>[{_DOUBLE}])|(?P<open>\$\()", re.DOTALL)
-"""In double quotes, only `$(...)` is code."""
-
 
 def qualified_name(cmdlet: str) -> str:
     """Return a cmdlet's name with its module. Other names stay as they are."""
@@ -63,19 +49,4 @@ def qualified_name(cmdlet: str) -> str:
 
 def qualified(text: str) -> str:
     """Return PowerShell in which each cmdlet has its module. Strings and comments stay as they are."""
-    pieces = []
-    copied_to = position = 0
-    nesting = [_IN_CODE]
-    while token := nesting[-1].search(text, position):
-        position = token.end()
-        match token.lastgroup:
-            case "cmdlet":
-                pieces += [text[copied_to : token.start()], qualified_name(token[0])]
-                copied_to = position
-            case "quote":
-                nesting.append(_IN_STRING)
-            case "open":
-                nesting.append(_IN_CODE)
-            case "close" if len(nesting) > 1:
-                nesting.pop()
-    return "".join(pieces) + text[copied_to:]
+    return with_cmdlets_renamed(text, qualified_name)

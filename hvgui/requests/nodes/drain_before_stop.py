@@ -56,6 +56,8 @@ def no_drain_warnings(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
 
 def stop_service_commands(cluster: Cluster, node: NodeId) -> str:
     """Return the commands that stop a Cluster service, after a drain if one is allowed. It's never forced."""
+    if cluster.is_standalone:
+        return ""
     stop = on_node(cluster, "Stop-ClusterNode", node)
     if drains_before_stop(cluster, node):
         return steps(_drain_commands(cluster, node), _stop_if_vms_are_left(cluster, node), stop)

@@ -151,7 +151,7 @@ def _from_export(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
     if incoming.export.guid:
         yield stop_if(f"{export_ids(cluster, incoming)} -notcontains $id", f"This isn't the export of {exported}.")
     if not incoming.is_copy:
-        yield from _check_id_is_free()
+        yield from _check_id_is_free(cluster, vm)
     # Hyper-V would look for a missing disk at its original path, where a VM may still use it.
     # The files of checkpoints aren't checked, because it names them itself.
     for name in (name for name in incoming.unseen_disks if name.lower().endswith((".vhd", ".vhdx"))):
@@ -193,8 +193,12 @@ def in_export_folder(host: str, variable: str, command: str, path: str) -> tuple
     )
 
 
-def _check_id_is_free() -> Iterator[str]:
+def _check_id_is_free(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     """Yield the commands that stop if any node has the ID. Hyper-V itself only checks the same node."""
+    if cluster.is_standalone:
+        on_this_host = f"Get-VM {on_host(cluster, vm.owner)} | Where-Object {{ $_.Id -eq $id }}"
+        yield stop_if(on_this_host, "The host already has a VM with the ID of the export. Import it as a copy.")
+        return
     yield "$nodes = @(Get-ClusterNode | Where-Object { $_.State -ne 'Down' })"
     has_the_id = "$nodes | ForEach-Object { Get-VM -ComputerName $_.Name } | Where-Object { $_.Id -eq $id }"
     yield stop_if(has_the_id, "The cluster already has a VM with the ID of the export. Import it as a copy.")

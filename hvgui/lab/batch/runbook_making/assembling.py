@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.rules.pool_health import drive_warning
-from hvgui.cluster.rules.versions import platform_title
+from hvgui.cluster.rules.versions import platform_product, platform_title
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.runbook import checks
 from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, with_unique_parameters
@@ -45,6 +45,7 @@ def assembled_runbook(
         final_nodes=tuple(_final_node(cluster, node, states[node.id]) for node in cluster.nodes.values()),
         preflight=tuple(preflight_checks(before, cluster)),
         weak_drives=tuple(_weak_drive_warnings(before)),
+        host_product=platform_product(before) if before.is_standalone else "",
     )
 
 

@@ -42,6 +42,11 @@ class ImportStep(KindOfStep[ImportVm]):
     def nodes_of(self, request: ImportVm, cluster: Cluster) -> set[NodeId]:
         return {request.machine.owner}
 
+    def way_back(self, request: ImportVm, cluster: Cluster) -> str:
+        if cluster.is_standalone:
+            return "hvgui doesn't delete VMs. Do that in Hyper-V Manager or with a runbook."
+        return super().way_back(request, cluster)
+
     def limits(self, request: ImportVm, cluster: Cluster) -> Iterator[Problem]:
         if not request.copies or not request.incoming(cluster).is_twin:
             yield only_as_runbook("import a VM other than as an unchanged copy with a new ID")
