@@ -1,7 +1,7 @@
 #requires -Version 5.1
 <#
 .SYNOPSIS
-    Answers hvgui's questions about a running Hyper-V failover cluster.
+    Answers hvgui's questions about a running Hyper-V failover cluster, or about one host without a cluster.
 
 .DESCRIPTION
     hvgui starts this script once, under your own account, when it connects to a cluster. It only reads: every WMI query
@@ -14,6 +14,8 @@
 
         {"ask": 1, "computer": "HV1", "part": "states"}
         {"ask":1,"rows":{"Summaries":[...],"Migrations":[...]},"failures":{"Jobs":{"id":"...","message":"..."}},"took":{"Jobs":12}}
+
+    A question with "standalone": true is about such a host. This computer is asked without Windows Remote Management.
 
     Questions run side by side, so answers can come in any order. hvgui sets the pace, and doesn't repeat a question
     before it's answered. The script ends when its standard input closes.
@@ -36,24 +38,32 @@ $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 
 # If a query with IsNeeded fails, the rest of its part is skipped. Counters have parts of their own, because they stall.
+# A query with For is only sent to a cluster, or only to a host without one.
 $Parts = @{
     cluster = @(
-        @{ Name = 'Nodes'; Namespace = 'root/mscluster'; Class = 'MSCluster_Node'; IsNeeded = $true
+        @{ Name = 'Nodes'; Namespace = 'root/mscluster'; Class = 'MSCluster_Node'; For = 'cluster'; IsNeeded = $true
             Columns = 'Name, State, StatusInformation, NodeDrainStatus, DynamicWeight, MajorVersion' },
-        @{ Name = 'Roles'; Namespace = 'root/mscluster'; Class = 'MSCluster_ResourceGroup'
-            Columns = 'Name, OwnerNode, State, StatusInformation, PersistentState'; Filter = 'GroupType = 111' }
+        @{ Name = 'Roles'; Namespace = 'root/mscluster'; Class = 'MSCluster_ResourceGroup'; For = 'cluster'
+            Columns = 'Name, OwnerNode, State, StatusInformation, PersistentState'; Filter = 'GroupType = 111' },
+        @{ Name = 'Services'; Namespace = 'root/cimv2'; Class = 'Win32_Service'; For = 'host'; IsNeeded = $true
+            Columns = 'Name, Started, StartMode'; Filter = 'Name = "ClusSvc" OR Name = "vmms" OR Name = "LanmanWorkstation"' },
+        @{ Name = 'Computers'; Namespace = 'root/cimv2'; Class = 'Win32_ComputerSystem'; For = 'host'; Columns = 'Name, Domain' }
     )
     storage = @(
-        @{ Name = 'Resources'; Namespace = 'root/mscluster'; Class = 'MSCluster_Resource'; IsNeeded = $true
+        @{ Name = 'Resources'; Namespace = 'root/mscluster'; Class = 'MSCluster_Resource'; For = 'cluster'; IsNeeded = $true
             Columns = 'Name, State, OwnerNode'; Filter = 'Type <> "Virtual Machine" AND Type <> "Virtual Machine Configuration"' },
-        @{ Name = 'Volumes'; Namespace = 'root/mscluster'; Class = 'MSCluster_ClusterSharedVolume'
+        @{ Name = 'Volumes'; Namespace = 'root/mscluster'; Class = 'MSCluster_ClusterSharedVolume'; For = 'cluster'
             Columns = 'Name, VolumeName, FaultState, BackupState' },
-        @{ Name = 'Partitions'; Namespace = 'root/mscluster'; Class = 'MSCluster_DiskPartition'
-            Columns = 'Path, FreeSpace' }
+        @{ Name = 'Partitions'; Namespace = 'root/mscluster'; Class = 'MSCluster_DiskPartition'; For = 'cluster'
+            Columns = 'Path, FreeSpace' },
+        @{ Name = 'Drives'; Namespace = 'root/cimv2'; Class = 'Win32_Volume'; For = 'host'
+            Columns = 'Name, FreeSpace'; Filter = 'DriveType = 3' }
     )
     states = @(
         @{ Name = 'Summaries'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_SummaryInformation'; IsNeeded = $true
             Columns = 'Name, ElementName, EnabledState, OtherEnabledState, HealthState, ProcessorLoad, NumberOfProcessors, MemoryUsage, MemoryAvailable, Heartbeat, UpTime' },
+        @{ Name = 'Managers'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_VirtualSystemManagementService'; For = 'host'
+            Columns = 'Name' },
         @{ Name = 'Migrations'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_MigrationJob'
             Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime, ErrorDescription, VirtualSystemName, DestinationHost' },
         @{ Name = 'Jobs'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_ConcreteJob'
@@ -82,19 +92,19 @@ $Parts = @{
             Columns = 'Name, BytesSentPersec, BytesReceivedPersec, Timestamp_PerfTime, Frequency_PerfTime' },
         @{ Name = 'Rdma'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_Counters_RDMAActivity'
             Columns = 'Name, RDMAOutboundBytesPersec, RDMAInboundBytesPersec, Timestamp_PerfTime, Frequency_PerfTime' },
-        @{ Name = 'Copies'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_LmPerfProvider_HyperVVMLiveMigration'
+        @{ Name = 'Copies'; Namespace = 'root/cimv2'; Class = 'Win32_PerfRawData_LmPerfProvider_HyperVVMLiveMigration'; For = 'cluster'
             Columns = 'Name, TransferPassNumber, TransferpassDirtyPageCount, TransferPassIsblackout, MemoryWalkerBytesReadPersec, TCPTransportBytesSentPersec, SMBTransportBytesSent' }
     )
     domain = @(
         @{ Name = 'Domains'; Namespace = 'root/cimv2'; Class = 'Win32_ComputerSystem'; Columns = 'Domain' },
-        @{ Name = 'Clusters'; Namespace = 'root/mscluster'; Class = 'MSCluster_Cluster'; Columns = 'Name' }
+        @{ Name = 'Clusters'; Namespace = 'root/mscluster'; Class = 'MSCluster_Cluster'; For = 'cluster'; Columns = 'Name' }
     )
     guests = @(
         @{ Name = 'Addresses'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_GuestNetworkAdapterConfiguration'
             Columns = 'InstanceID, IPAddresses' }
     )
     log = @(
-        @{ Name = 'Blackouts'; Columns = 'TimeCreated, VmId, Seconds' }
+        @{ Name = 'Blackouts'; For = 'cluster'; Columns = 'TimeCreated, VmId, Seconds' }
     )
     events = @(
         @{ Name = 'Logs'; Columns = 'LogName, CompleteFrom, CompleteUntil, LastRecordId, IsCut, Events' }
@@ -103,7 +113,7 @@ $Parts = @{
 
 # Answers one question on a thread of its own, where the variables above don't exist.
 $Answerer = {
-    param([long] $Ask, [string] $Computer, $Session, $Queries, [int] $TimeoutSeconds, [string] $After)
+    param([long] $Ask, [string] $Computer, $Session, $Queries, [int] $TimeoutSeconds, [string] $After, [bool] $IsStandalone, [bool] $IsHere)
     $ErrorActionPreference = 'Stop'
     $ProgressPreference = 'SilentlyContinue'
     Import-Module -Name CimCmdlets
@@ -449,7 +459,12 @@ $Answerer = {
 
     # A log that can't be read is the query's failure, and the others are still its rows.
     function Get-Logs {
-        $results = Invoke-Command -ComputerName $Computer -SessionOption (Get-ShellOption) -ScriptBlock ${function:Get-IncidentEvents} -ArgumentList $After
+        if ($IsHere) {
+            $results = Get-IncidentEvents $After $false $IsStandalone
+        }
+        else {
+            $results = Invoke-Command -ComputerName $Computer -SessionOption (Get-ShellOption) -ScriptBlock ${function:Get-IncidentEvents} -ArgumentList $After, $false, $IsStandalone
+        }
         foreach ($result in $results) {
             if ($null -eq $result.Failure) {
                 $result
@@ -492,6 +507,9 @@ $Answerer = {
     $failures = @{}
     $took = @{}
     foreach ($query in $Queries) {
+        if ($query.For -and ($query.For -eq 'host') -ne $IsStandalone) {
+            continue
+        }
         $began = [datetime]::UtcNow
         try {
             $instances = switch ($query.Name) {
@@ -548,6 +566,11 @@ while ($null -ne ($text = [Console]::In.ReadLine())) {
     $question = ConvertFrom-Json -InputObject $text
     $computer = [string] $question.computer
     # A session connects with its first query, so a computer that doesn't answer can't hold up this loop.
+    $isHere = @('localhost', '127.0.0.1', '::1', $env:COMPUTERNAME) -contains $computer
+    if (-not $sessions.ContainsKey($computer) -and $isHere) {
+        # With any name, even this computer's own, a session needs Windows Remote Management.
+        $sessions[$computer] = CimCmdlets\New-CimSession -SkipTestConnection -OperationTimeoutSec $TimeoutSeconds
+    }
     if (-not $sessions.ContainsKey($computer)) {
         $sessions[$computer] = CimCmdlets\New-CimSession -ComputerName $computer -SkipTestConnection -OperationTimeoutSec $TimeoutSeconds
     }
@@ -557,6 +580,7 @@ while ($null -ne ($text = [Console]::In.ReadLine())) {
     [void] $worker.AddParameters(@{
             Ask = $question.ask; Computer = $computer; Session = $sessions[$computer]
             Queries = $Parts[[string] $question.part]; TimeoutSeconds = $TimeoutSeconds; After = [string] $question.after
+            IsStandalone = [bool] $question.standalone; IsHere = $isHere
         })
     $running[$question.ask] = @{ Worker = $worker; Handle = $worker.BeginInvoke() }
 }

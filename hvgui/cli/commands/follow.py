@@ -41,7 +41,7 @@ _MAX_WAITING_READINGS = 200
 def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
     """Declare the help and the arguments of `hvgui follow`."""
     parser.description = (
-        "Follows a running cluster and prints what happens (Preview). Nothing is changed on the cluster."
+        "Follows a running cluster or one host, and prints what happens (Preview). Nothing is changed there."
     )
     parser.epilog = (
         textwrap.dedent(
@@ -70,7 +70,7 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
         + EXIT_CODES
     )
     add = parser.add_argument
-    add("cluster", nargs="?", metavar="CLUSTER", help="the cluster, or one of its nodes")
+    add("cluster", nargs="?", metavar="CLUSTER", help="the cluster, a node or a host; localhost is this computer")
     add("--practice", action="store_true", help="follow the simulated practice cluster instead")
     add("--record", type=Path, metavar="FILE.hvrec", help="record to this file; an existing recording is continued")
     add("--seconds", type=float, metavar="N", help="stop so long after the first poll (default: at Ctrl+C)")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from hvgui.exchange.inventory.sections.standalone import STANDALONE
 from hvgui.exchange.recording.inventories import parts_of
 from hvgui.exchange.recording.live_readings import FullReading
 
@@ -19,11 +20,14 @@ class ClusterIdentity(msgspec.Struct, frozen=True):
     @classmethod
     def of(cls, full: FullReading) -> ClusterIdentity:
         """Return which cluster a full reading has read."""
-        root = parts_of(full, "cluster", "nodes", "vms")
+        root = parts_of(full, "cluster", "nodes", "vms", STANDALONE)
         cluster = root.child("cluster")
         nodes = frozenset(node.text("Name").casefold() for node in root.objects("nodes"))
         vms = frozenset(vm.text("Id").casefold() for vm in root.objects("vms"))
-        return cls(cluster.text("Id").casefold(), cluster.text("Domain").casefold(), nodes - {""}, vms - {""})
+        domain = cluster.text("Domain")
+        if root.flag(STANDALONE):
+            domain = _domain_of_host(full) or domain
+        return cls(cluster.text("Id").casefold(), domain.casefold(), nodes - {""}, vms - {""})
 
     def difference_from(self, other: ClusterIdentity) -> str:
         """Return what shows that this is another cluster, such as `in a.example`. Empty: nothing does."""
@@ -37,3 +41,9 @@ class ClusterIdentity(msgspec.Struct, frozen=True):
         if has_other_nodes and self.vms.isdisjoint(other.vms):
             return "with other nodes and VMs"
         return ""
+
+
+def _domain_of_host(full: FullReading) -> str:
+    domains = (host.child("ComputerSystem").text("Domain") for host in parts_of(full, "hosts").objects("hosts"))
+    # A computer without a domain names its workgroup here, which has no period.
+    return next((domain for domain in domains if "." in domain), "")

@@ -94,10 +94,10 @@ class VmReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class VolumeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """A Cluster Shared Volume in a light reading."""
+    """A Cluster Shared Volume in a light reading, or a drive of a host without a cluster."""
 
     name: str
-    """Its folder in `C:\\ClusterStorage`."""
+    """Its folder in `C:\\ClusterStorage`, or the drive's root, such as `D:`."""
     state: VolumeState | None = None
     owner: str = ""
     free_bytes: int | None = None

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
-from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
@@ -60,6 +60,9 @@ def with_reading(
             _updated_volume(volume, volumes.get(volume.name.casefold()), node_ids) for volume in record.volumes
         ),
     )
+    if record.is_standalone:
+        drives = tuple(_updated_drive(drive, volumes.get(drive.name.casefold())) for drive in record.node_drives)
+        present = replace(present, node_drives=drives)
     present = with_polled_memory(present, reading)
     if record.gaps.is_partial:
         present = _with_measured_memory(present, reading)
@@ -224,6 +227,14 @@ def _updated_volume(volume: Volume, read: VolumeReading | None, node_ids: Mappin
         coordinator=node_ids.get(read.owner.casefold(), volume.coordinator),
         used_bytes=used_bytes,
     )
+
+
+def _updated_drive(drive: NodeDrive, read: VolumeReading | None) -> NodeDrive:
+    if read is None or read.free_bytes is None:
+        return drive
+    # The drive may have been extended since its size was read.
+    size_bytes = None if drive.size_bytes is None else max(drive.size_bytes, read.free_bytes)
+    return replace(drive, size_bytes=size_bytes, free_bytes=read.free_bytes)
 
 
 def _without_rules_on_removed(present: ClusterRecord, before: ClusterRecord) -> ClusterRecord:

@@ -18,7 +18,7 @@ from hvgui.real_cluster.powershell.query_failures import (
     remedy_for,
     windows_reason,
 )
-from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
+from hvgui.real_cluster.powershell.watch_queries import ALL_QUERIES, WATCH_QUERIES, WatchQuery
 
 _FIELDS = {field.encode_name: field.name for field in msgspec.structs.fields(Rows)}
 _RESULTS = {
@@ -31,15 +31,19 @@ _RESULTS = {
     FailureCause.NO_CLASS: "This computer lacks the class.",
     FailureCause.NO_COLUMN: "The class lacks a property.",
     FailureCause.OTHER: "The query failed.",
+    FailureCause.NO_HYPER_V: "Hyper-V isn't installed.",
+    FailureCause.HYPER_V_STOPPED: "Hyper-V isn't running.",
+    FailureCause.NO_HYPER_V_RIGHTS: "Hyper-V shows nothing to your account.",
+    FailureCause.JOINED_CLUSTER: "This is a node of a cluster.",
 }
 
 
-def query_checks(computer: str, answers: Mapping[Part, Answer]) -> list[ConnectionCheck]:
+def query_checks(
+    computer: str, answers: Mapping[Part, Answer], queries: Mapping[str, WatchQuery] = WATCH_QUERIES
+) -> list[ConnectionCheck]:
     """Return a check for each query, or a single one if the computer wasn't reached at all."""
     checks = [
-        query_check(computer, name, answers[query.part])
-        for name, query in WATCH_QUERIES.items()
-        if query.part in answers
+        query_check(computer, name, answers[query.part]) for name, query in queries.items() if query.part in answers
     ]
     causes = {cause_of(failure) for answer in answers.values() for failure in answer.failures.values()}
     is_shut_out = all(cause.is_unreached or cause is FailureCause.DENIED for cause in causes)
@@ -50,7 +54,7 @@ def query_checks(computer: str, answers: Mapping[Part, Answer]) -> list[Connecti
 
 def query_check(computer: str, name: str, answer: Answer) -> ConnectionCheck:
     """Return the check of one query, by its name in the script."""
-    query = WATCH_QUERIES[name]
+    query = ALL_QUERIES[name]
     # Following begins with this part, and doesn't go on without it.
     is_needed = query.part is Part.CLUSTER
     check = ConnectionCheck(computer, query.title, True, "", query=query.wmi_class, stops_following=is_needed)

@@ -71,6 +71,9 @@ def check_connection(
         start_script = start_script or partial(ScriptProcess, powershell_command(cluster))
         with closing(SingleRound(cluster, start_script, clock_seconds)) as queries:
             queries.ask(product([cluster], CLUSTER_PARTS), on_progress)
+            if queries.is_standalone:
+                # The first answer has only now shown that these need a host's queries.
+                queries.ask(product([cluster], (Part.DOMAIN, Part.STORAGE)), on_progress)
             queries.ask(product(queries.nodes, _NODE_PARTS), on_progress)
     except ScriptError as error:
         failure = script_failure(cluster, "PowerShell", error, "the cluster")
@@ -90,7 +93,7 @@ def _report_step(on_progress: OnProgress, step: CollectorStep) -> None:
 
 
 def _watch_checks(cluster: str, queries: SingleRound) -> Iterator[ConnectionCheck]:
-    yield from query_checks(cluster, {part: queries.answers[cluster, part] for part in CLUSTER_PARTS})
+    yield from query_checks(cluster, {part: queries.answers[cluster, part] for part in CLUSTER_PARTS}, queries.queries)
     # One silent node is something that following shows. If no node lists its VMs, there is nothing to follow.
     lists_no_vms = all(queries.answers[node, Part.STATES].rows.summaries is None for node in queries.nodes)
     for node in queries.answers[cluster, Part.CLUSTER].rows.nodes or ():
@@ -99,7 +102,8 @@ def _watch_checks(cluster: str, queries: SingleRound) -> Iterator[ConnectionChec
             remedy = "Import the cluster into a lab instead."
             release = ConnectionCheck(node.name, "Release", False, result, missing="the cluster", remedy=remedy)
             yield replace(release, stops_following=True)
-        for check in query_checks(node.name, {part: queries.answers[node.name, part] for part in _NODE_PARTS}):
+        answers = {part: queries.answers[node.name, part] for part in _NODE_PARTS}
+        for check in query_checks(node.name, answers, queries.queries):
             if lists_no_vms and check.query == _STATES_OF_VMS.wmi_class:
                 yield replace(check, stops_following=True)
             else:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import queue
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 
 from hvgui.exchange.inventory.collector import console_text, script_error
 from hvgui.exchange.recording.live_readings import LightReading
@@ -15,7 +15,7 @@ from hvgui.real_cluster.powershell.node_addresses import NodeAddresses
 from hvgui.real_cluster.powershell.script_process import OnOutput, RunningScript
 from hvgui.real_cluster.powershell.script_questions import ScriptQuestions
 from hvgui.real_cluster.powershell.source import HANG_MS
-from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
+from hvgui.real_cluster.powershell.watch_queries import HOST_QUERIES, WATCH_QUERIES, WatchQuery
 
 StartScript = Callable[[OnOutput], RunningScript]
 _POLL_SECONDS = 0.1
@@ -43,6 +43,16 @@ class SingleRound:
     def nodes(self) -> tuple[str, ...]:
         """Return the nodes that the cluster has named."""
         return tuple(row.name for row in self.answers[self._cluster, Part.CLUSTER].rows.nodes or ())
+
+    @property
+    def is_standalone(self) -> bool:
+        """Return whether a host without a cluster has answered."""
+        return bool(self._addresses.standalone.name)
+
+    @property
+    def queries(self) -> Mapping[str, WatchQuery]:
+        """Return the queries that are sent, by their names."""
+        return HOST_QUERIES if self.is_standalone else WATCH_QUERIES
 
     def close(self) -> None:
         """End the script."""
@@ -85,11 +95,12 @@ class SingleRound:
 
     def _fail(self, ask: int, failure: QueryFailure) -> None:
         _, part = self._pending[ask]
-        names = (name for name, query in WATCH_QUERIES.items() if query.part is part)
+        names = (name for name, query in self.queries.items() if query.part is part)
         self._on_answer(Answer(ask, failures=dict.fromkeys(names, failure)))
 
-    def _on_answer(self, answer: Answer) -> None:
-        if answer.ask not in self._pending or self._addresses.asks_again(answer):
+    def _on_answer(self, raw: Answer) -> None:
+        answer = self._addresses.received(raw) if raw.ask in self._pending else None
+        if answer is None:
             return
         self.answers[self._pending.pop(answer.ask)] = answer
         if timed_answer := self._questions.match_answer(answer, _MOMENT_MS):

@@ -157,6 +157,7 @@ class Follower:
         """
         record = with_first_day(self.ids.renumbered(imported), self.clock.first_day)
         self.configuration = _without_import_snapshot(record)
+        self.narrator.is_standalone = record.is_standalone
         self._pending_changes += self._configuration_watch.changes(imported, time_ms)
         self._read_times.note(extent, time_ms)
 

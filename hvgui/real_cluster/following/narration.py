@@ -57,6 +57,12 @@ CHANGE_EVENTS = {
     Change.CONFIGURATION: ("configuration-changed", _INFO, "The configuration of {subject} has changed."),
     Change.QUERY_FAILED: ("query-failed", _WARNING, "The query of {query} failed on {subject}."),
 }
+_TEXTS_OF_HOST = {
+    Change.NODE_SILENT: "{node} doesn't list its VMs.",
+    Change.VM_REMOVED: "{vm} is no longer on the host.",
+    Change.CONNECTION_LOST: "The host doesn't answer.",
+    Change.CONNECTION_BACK: "The host answers again.",
+}
 UNKNOWN_END = "end-unknown"
 
 _JOBS = {
@@ -81,7 +87,8 @@ _LEVELS = {TaskState.FAILED: _ERROR, None: _WARNING}
 class Narrator:
     """Makes the window's events, tasks and operations, with its clock and IDs. It numbers the events."""
 
-    def __init__(self, clock: WindowClock, ids: StableIds) -> None:
+    def __init__(self, clock: WindowClock, ids: StableIds, *, is_standalone: bool = False) -> None:
+        self.is_standalone = is_standalone
         self._clock = clock
         self._ids = ids
         self._serial = 0
@@ -93,7 +100,11 @@ class Narrator:
         details = _OBSERVED
         if isinstance(happening, SeenChange):
             code, level, text = CHANGE_EVENTS[happening.change]
-            subject = happening.vm_name or happening.node or happening.volume or "the cluster"
+            whole = "the cluster"
+            if self.is_standalone:
+                whole = "the host"
+                text = _TEXTS_OF_HOST.get(happening.change, text)
+            subject = happening.vm_name or happening.node or happening.volume or whole
             names = {"node": happening.node, "vm": happening.vm_name or "A VM", "volume": happening.volume}
             names["query"] = f"{happening.wmi_class} (0x{happening.error_number:08X})"
             message = happening.sentence or text.format(subject=subject, **names)

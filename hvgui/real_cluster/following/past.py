@@ -109,7 +109,8 @@ class RecordedPast:
     def span(self, from_ns: int, to_ns: int) -> RecordedSpan:
         """Return the gaps and events between two moments."""
         clock = self.clock
-        narrator = Narrator(self.clock, self.ids)
+        is_standalone = self._imported is not None and self._imported[1].is_standalone
+        narrator = Narrator(self.clock, self.ids, is_standalone=is_standalone)
         from_ms = clock.in_ms(from_ns)
         to_ms = clock.in_ms(to_ns)
         gaps = tuple((clock.in_ns(start), clock.in_ns(end)) for start, end in self.recording.gaps(from_ms, to_ms))

@@ -26,7 +26,8 @@ def first_lines(update: Update, follower: Follower, status: FollowingStatus) -> 
     reading = update.reading
     running = sum(vm.state is VmState.RUNNING for vm in reading.vms)
     recorded = "" if status.recording is None else f" Recording to {status.recording}."
-    sentences = [f"Connected. Nodes: {len(reading.nodes)}. VMs: {len(reading.vms):,}, running: {running:,}.{recorded}"]
+    extent = "One host without a cluster" if update.record.is_standalone else f"Nodes: {len(reading.nodes)}"
+    sentences = [f"Connected. {extent}. VMs: {len(reading.vms):,}, running: {running:,}.{recorded}"]
     for node in reading.nodes:
         if node.state is not NodeState.UP:
             sentences.append(f"Warning: The state of {node.name} is {state_text(reading, node)}.")

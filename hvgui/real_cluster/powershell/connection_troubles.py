@@ -13,7 +13,15 @@ from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.source import AccessRefusal, ConnectionTrouble, TroubleKind
 from hvgui.real_cluster.powershell.lines import BadLine, QueryFailure
-from hvgui.real_cluster.powershell.query_failures import REMEDIES, FailureCause, cause_of, windows_reason
+from hvgui.real_cluster.powershell.query_failures import (
+    REMEDIES,
+    FailureCause,
+    cause_of,
+    failure_for,
+    remedy_for,
+    windows_reason,
+)
+from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
 
 _KINDS = {
     ReadingObstacle.NO_POWERSHELL: TroubleKind.NO_POWERSHELL,
@@ -37,12 +45,17 @@ _CONNECTING = {
     FailureCause.TIMEOUT: (TroubleKind.NO_REMOTING, "it didn't answer in time"),
     FailureCause.TOO_LARGE: (TroubleKind.OTHER, "its answer is over the size limit"),
     FailureCause.OTHER: (TroubleKind.OTHER, "the query of its nodes failed"),
+    FailureCause.NO_HYPER_V: (TroubleKind.NO_TOOLS, "Hyper-V isn't installed there"),
+    FailureCause.HYPER_V_STOPPED: (TroubleKind.OTHER, "Hyper-V isn't running there"),
+    FailureCause.NO_HYPER_V_RIGHTS: (TroubleKind.DENIED, "your account has no rights to Hyper-V there"),
+    FailureCause.JOINED_CLUSTER: (TroubleKind.OTHER, "it has become a node of a cluster"),
 }
 _CONNECTING_REMEDIES = REMEDIES | {
     FailureCause.NO_CLASS: "Enter the name of the cluster or of one of its nodes.",
     FailureCause.TIMEOUT: REMEDIES[FailureCause.NO_CONNECTION],
     FailureCause.OTHER: "Check that the Cluster service is running, or enter the name of another node.",
 }
+_ON_THE_HOST = "For a host without a cluster, you can also run hvgui there as a member of Hyper-V Administrators."
 _NO_RETRY = "hvgui doesn't try again until you ask, because failed sign-ins can lock the account."
 
 
@@ -64,19 +77,46 @@ def connecting_trouble(cluster: str, failure: QueryFailure) -> ConnectionTrouble
         return _with_reason(too_old(cluster), failure)
     kind, why = _CONNECTING[cause]
     sentences = [f"Can't read {cluster} because {why}."]
-    if cause is FailureCause.DENIED:
+    if kind is TroubleKind.DENIED:
         sentences.append(account_sentence())
     sentences.append(_CONNECTING_REMEDIES[cause])
+    if cause is FailureCause.DENIED:
+        sentences.append(_ON_THE_HOST)
     if cause in (FailureCause.NOT_TRUSTED, FailureCause.NO_CONNECTION):
         sentences.append("Importing the cluster also works without it, but reads less.")
     return _with_reason(ConnectionTrouble(kind, " ".join(filter(None, sentences))), failure)
 
 
-def refusal_of(computers: Sequence[str]) -> AccessRefusal:
+def unlisted_vms_trouble(host: str, failure: QueryFailure) -> ConnectionTrouble:
+    """Return why a host that has answered doesn't list its VMs."""
+    cause = cause_of(failure)
+    if cause is FailureCause.DENIED:
+        return _with_reason(connecting_trouble(host, failure_for(FailureCause.NO_HYPER_V_RIGHTS)), failure)
+    if cause is FailureCause.NO_CLASS:
+        return _with_reason(too_old(host), failure)
+    if cause is FailureCause.OTHER:
+        remedy = remedy_for(WATCH_QUERIES["Summaries"], failure)
+        sentence = f"Can't read {host} because the query of its VMs failed. {remedy}"
+        return _with_reason(ConnectionTrouble(TroubleKind.OTHER, sentence), failure)
+    return connecting_trouble(host, failure)
+
+
+def lost_host(host: str, failure: QueryFailure | None) -> ConnectionTrouble:
+    """Return the trouble with a host that has answered before."""
+    cause = FailureCause.OTHER if failure is None else cause_of(failure)
+    if cause in (FailureCause.NO_HYPER_V, FailureCause.HYPER_V_STOPPED, FailureCause.JOINED_CLUSTER):
+        return replace(connecting_trouble(host, failure_for(cause)), kind=TroubleKind.LOST)
+    trouble = ConnectionTrouble(TroubleKind.LOST, f"{host} doesn't answer. hvgui keeps trying.")
+    if failure is None or cause.is_unreached:
+        return trouble
+    return _with_reason(trouble, failure)
+
+
+def refusal_of(computers: Sequence[str], *, is_standalone: bool = False) -> AccessRefusal:
     """Return the one message for the computers that have denied access. Without any, the refusal is over."""
     if not computers:
         return AccessRefusal("")
-    cause, remedy = barrier_sentences(AccessBarrier.DENIED, computers)
+    cause, remedy = barrier_sentences(AccessBarrier.DENIED, computers, is_standalone=is_standalone)
     sentences = (f"{cause}.", account_sentence(), _NO_RETRY, remedy)
     return AccessRefusal(" ".join(filter(None, sentences)))
 

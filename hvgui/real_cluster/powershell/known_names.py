@@ -14,6 +14,7 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import InventoryError, PsObject
 from hvgui.exchange.inventory.merging.entries import JsonObject
 from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
+from hvgui.exchange.inventory.sections.standalone import STANDALONE
 from hvgui.exchange.recording.live_readings import disk_key
 
 _REPLACED = re.compile(r"[()\[\]#/\\*]")
@@ -31,6 +32,8 @@ class KnownNames(msgspec.Struct, frozen=True):
     resource_of_volume: dict[str, str] = {}
     """The cluster resource of each volume, by the name of the volume's folder, which isn't case-folded."""
     witness: str = ""
+    is_standalone: bool = False
+    """Whether the collector has found a host without a cluster. `cluster` is then that host's name."""
 
     def updated(self, latest: KnownNames) -> KnownNames:
         """Return these names, updated with those of a new reading, which may cover only a part of the cluster."""
@@ -72,13 +75,18 @@ def known_names(inventory: JsonObject) -> KnownNames:
         for volume in root.objects("sharedVolumes")
         for part in volume.objects("SharedVolumeInfo")
     }
+    name = root.child("cluster").text("Name")
+    is_standalone = bool(root.flag(STANDALONE))
+    if is_standalone:
+        name = next((node.text("Name") for node in root.objects("nodes")), "")
     return KnownNames(
-        root.child("cluster").text("Name"),
+        name,
         int(root.number("utcOffsetMinutes") or 0),
         {role: vm for role, vm in roles.items() if vm},
         disks,
         {folder: resource for folder, resource in volumes.items() if folder},
         root.child("quorum").text("QuorumResource").casefold(),
+        is_standalone,
     )
 
 

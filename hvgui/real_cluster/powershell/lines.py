@@ -58,6 +58,8 @@ class ScriptQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
     part: Part
     after: str = ""
     """For `Part.EVENTS`: the bookmarks after which the logs are to be read."""
+    standalone: bool = False
+    """Whether the computer is asked as a host without a cluster."""
 
     def line(self) -> bytes:
         """Return it in ASCII, which is the same in every code page."""
@@ -77,6 +79,34 @@ class NodeRow(_WmiRow, frozen=True):
     node_drain_status: int = 0
     dynamic_weight: int | None = None
     major_version: int = 0
+
+
+class ServiceRow(_WmiRow, frozen=True):
+    """Win32_Service."""
+
+    name: str
+    started: bool = False
+    start_mode: str = ""
+
+
+class ComputerRow(_WmiRow, frozen=True):
+    """Win32_ComputerSystem, for a host's own name."""
+
+    name: Annotated[str, msgspec.Meta(min_length=1)]
+    domain: str = ""
+
+
+class ManagerRow(_WmiRow, frozen=True):
+    """Msvm_VirtualSystemManagementService."""
+
+    name: str = ""
+
+
+class DriveRow(_WmiRow, frozen=True):
+    """Win32_Volume."""
+
+    root: str = field(default="", name="Name")
+    free_bytes: Annotated[int, msgspec.Meta(ge=0, le=2**60)] | None = field(default=None, name="FreeSpace")
 
 
 class RoleRow(_WmiRow, frozen=True):
@@ -285,6 +315,10 @@ class Rows(_WmiRow, frozen=True):
     rdma: tuple[RdmaRow, ...] | None = None
     domains: tuple[DomainRow, ...] | None = None
     logs: tuple[EventLogRow, ...] | None = None
+    services: tuple[ServiceRow, ...] | None = None
+    computers: tuple[ComputerRow, ...] | None = None
+    managers: tuple[ManagerRow, ...] | None = None
+    drives: tuple[DriveRow, ...] | None = None
 
 
 class QueryFailure(msgspec.Struct, frozen=True):

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.real_cluster.powershell.lines import Answer, Rows, ScriptQuestion
 from hvgui.real_cluster.powershell.query_failures import cause_of
+from hvgui.real_cluster.powershell.standalone_host import StandaloneHost
 
 _IP_ADDRESS = re.compile(r"[\d.]+")
 
@@ -20,7 +21,9 @@ class NodeAddresses:
     """Sends each question to a computer's address. Until that has answered, it tries both forms of the name."""
 
     def __init__(self, entered_name: str, send: Callable[[ScriptQuestion], None]) -> None:
-        self._send = send
+        self.standalone = StandaloneHost(send)
+        self._send = self.standalone.send
+        self._entered_name = entered_name
         self._answering = {entered_name: entered_name}
         self._domain = ""
         if not _IP_ADDRESS.fullmatch(entered_name):
@@ -38,15 +41,23 @@ class NodeAddresses:
 
     def address_of(self, computer: str) -> str:
         """Return the name that has answered, or else the more likely one."""
+        if self.standalone.name:
+            return self._entered_name
         return self._answering.get(computer) or self._names_of(computer)[0]
 
     def send(self, question: ScriptQuestion) -> None:
         """Pass a question on to the script."""
-        if question.computer not in self._answering:
+        if question.computer not in self._answering and not self.standalone.name:
             self._trials[question.ask] = (question, self._names_of(question.computer))
         self._send(replace(question, computer=self.address_of(question.computer)))
 
-    def asks_again(self, answer: Answer) -> bool:
+    def received(self, answer: Answer) -> Answer | None:
+        """Return an answer of the script as a cluster would give it, or None if its question was sent again."""
+        if self._asks_again(answer):
+            return None
+        return self.standalone.translated(answer)
+
+    def _asks_again(self, answer: Answer) -> bool:
         """Learn from an answer which name works. Returns True if its question was sent again, to the other name."""
         for row in answer.rows.domains or ():
             self._domain = row.domain or self._domain

@@ -12,6 +12,7 @@ from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
 from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
+from hvgui.exchange.inventory.sections.standalone import STANDALONE
 from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.real_cluster.powershell.lines import Rows
@@ -31,20 +32,18 @@ def name_of_cluster(entered: str, identity: Rows, nodes: Iterable[str]) -> str:
     return name
 
 
+def outline_of_host(reading: LightReading, origin: ReadingOrigin, domain: str) -> FullReading:
+    """Return a host without a cluster as an inventory that is marked as partial."""
+    return _outline(reading, origin, {STANDALONE: True, "cluster": {"Domain": domain if "." in domain else ""}})
+
+
 def outline_of(reading: LightReading, origin: ReadingOrigin, identity: Rows, roles: Mapping[str, str]) -> FullReading:
     """Return the nodes and roles as an inventory that is marked as partial. `roles` has their names by VM."""
     clustered = [(roles[vm.id], vm) for vm in reading.vms if vm.id in roles]
     # Nodes without a domain name their workgroup here, which has no period.
     domain = next((row.domain for row in identity.domains or () if "." in row.domain), "")
-    # Every light reading replaces these states.
-    inventory = {
-        "format": FORMAT_NAME,
-        "version": FORMAT_VERSION,
-        IS_PARTIAL: True,
-        "collected": datetime.fromtimestamp(reading.time_ms // 1000, UTC),
-        "utcOffsetMinutes": origin.utc_offset_minutes,
+    sections = {
         "cluster": {"Name": origin.cluster, "Domain": domain, "ClusterFunctionalLevel": _OLDEST_FUNCTIONAL_LEVEL},
-        "nodes": [{"Name": node.name, "State": "Up"} for node in reading.nodes],
         "groups": [
             {"Name": role, "GroupType": "VirtualMachine", "State": "Online", "OwnerNode": vm.node}
             for role, vm in clustered
@@ -53,5 +52,19 @@ def outline_of(reading: LightReading, origin: ReadingOrigin, identity: Rows, rol
             {"Name": role, "ResourceType": "Virtual Machine", "OwnerGroup": role, "VmId": vm.id}
             for role, vm in clustered
         ],
+    }
+    return _outline(reading, origin, sections)
+
+
+def _outline(reading: LightReading, origin: ReadingOrigin, sections: Mapping[str, object]) -> FullReading:
+    # Every light reading replaces the states of nodes and roles.
+    inventory = {
+        "format": FORMAT_NAME,
+        "version": FORMAT_VERSION,
+        IS_PARTIAL: True,
+        "collected": datetime.fromtimestamp(reading.time_ms // 1000, UTC),
+        "utcOffsetMinutes": origin.utc_offset_minutes,
+        "nodes": [{"Name": node.name, "State": "Up"} for node in reading.nodes],
+        **sections,
     }
     return FullReading(reading.time_ms, msgspec.json.encode(inventory), ReadingExtent())

@@ -11,7 +11,7 @@ from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.recording.live_readings import UnansweredQuery
 from hvgui.real_cluster.powershell.lines import Part, QueryFailure
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
-from hvgui.real_cluster.powershell.watch_queries import COUNTERS, EVENT_LOGS, WATCH_QUERIES, WatchQuery
+from hvgui.real_cluster.powershell.watch_queries import ALL_QUERIES, COUNTERS, EVENT_LOGS, WatchQuery
 
 _LONGEST_MESSAGE = 600
 
@@ -28,6 +28,11 @@ class FailureCause(enum.Enum):
     NO_CLASS = enum.auto()
     NO_COLUMN = enum.auto()
     OTHER = enum.auto()
+    # Windows reports no error for these. They follow from what a host has answered.
+    NO_HYPER_V = enum.auto()
+    HYPER_V_STOPPED = enum.auto()
+    NO_HYPER_V_RIGHTS = enum.auto()
+    JOINED_CLUSTER = enum.auto()
 
     @property
     def is_unreached(self) -> bool:
@@ -50,8 +55,16 @@ _BY_CATEGORY = {
     "ConnectionError": FailureCause.NO_CONNECTION,
     "OpenError": FailureCause.NO_CONNECTION,
     "OperationTimeout": FailureCause.TIMEOUT,
+    **{cause.name: cause for cause in FailureCause},
 }
 REMEDIES = {
+    FailureCause.NO_HYPER_V: "Turn on the Windows feature or server role Hyper-V, or enter another name.",
+    FailureCause.HYPER_V_STOPPED: "Start the service Hyper-V Virtual Machine Management.",
+    FailureCause.NO_HYPER_V_RIGHTS: (
+        "Add your account to the group Hyper-V Administrators on that computer and sign in again, or start hvgui "
+        "with Run as administrator."
+    ),
+    FailureCause.JOINED_CLUSTER: "Connect again to follow that cluster.",
     FailureCause.DENIED: CURES[AccessBarrier.DENIED],
     FailureCause.UNKNOWN_NAME: "Check the name, and try it with and without its domain.",
     FailureCause.NOT_TRUSTED: CURES[AccessBarrier.UNTRUSTED],
@@ -66,6 +79,11 @@ _REMEDIES_BY_CLASS = {
     "Hyper-V-VMMS": "Check that your account can open the node's log Hyper-V-VMMS/Admin in Event Viewer.",
     EVENT_LOGS: "Check that your account can open the node's logs in Event Viewer.",
 }
+
+
+def failure_for(cause: FailureCause) -> QueryFailure:
+    """Return a failure that hvgui has found by itself."""
+    return QueryFailure(category=cause.name)
 
 
 def cause_of(failure: QueryFailure) -> FailureCause:
@@ -115,7 +133,7 @@ def unanswered_queries(answer: TimedAnswer, node: str) -> Iterator[UnansweredQue
     if answer.is_refused:
         return  # `refusal_of` tells all of these in one message.
     for name, failure in answer.failures.items():
-        query = WATCH_QUERIES.get(name)
+        query = ALL_QUERIES.get(name)
         if query is None or is_harmless(query, failure):
             continue
         if not cause_of(failure).is_unreached:

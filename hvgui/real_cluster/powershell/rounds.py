@@ -71,10 +71,11 @@ class Rounds:
 
     def on_answer(self, raw: Answer, now_ms: int) -> TimedAnswer | None:
         """Pass an answer on, and ask what follows from it. Returns it with its times, or None if it doesn't count."""
-        if self.addresses.asks_again(raw):
+        received = self.addresses.received(raw)
+        if received is None:
             return None
         self._awaited.discard(raw.ask)
-        answer = self.questions.match_answer(raw, now_ms)
+        answer = self.questions.match_answer(received, now_ms)
         if answer is None:
             return None
         self._has_news = True
@@ -91,6 +92,9 @@ class Rounds:
                 self._ask_nodes(now_ms)
             elif answer.failure is not None and answer.computer == self.host:
                 self._ask_next_host(now_ms)
+        if own_name := self.addresses.standalone.name:
+            # Under two names, a host that has refused a sign-in would get another one.
+            self.host = self._cluster_name = own_name
         return answer
 
     def work(self, now_ms: int) -> LightReading | None:

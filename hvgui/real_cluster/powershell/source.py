@@ -37,7 +37,7 @@ from hvgui.real_cluster.powershell import connection_troubles as troubles
 from hvgui.real_cluster.powershell.configuration_reader import ConfigurationReader, SourceServices
 from hvgui.real_cluster.powershell.full_reading_plan import Collector, collected_inventory
 from hvgui.real_cluster.powershell.lines import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
-from hvgui.real_cluster.powershell.outline import name_of_cluster, outline_of
+from hvgui.real_cluster.powershell.outline import name_of_cluster, outline_of, outline_of_host
 from hvgui.real_cluster.powershell.rounds import Rounds
 from hvgui.real_cluster.powershell.script_process import OnOutput, RunningScript, ScriptProcess
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
@@ -70,7 +70,7 @@ def _start_in_windows_powershell(cluster: str, on_output: OnOutput) -> ScriptPro
 
 
 class PowerShellSource:
-    """The `ReadingSource` for a real cluster, given its name or a node's. Failures arrive as `ConnectionTrouble`.
+    """The `ReadingSource` for a real cluster or host, given its name or a node's. Failures are a `ConnectionTrouble`.
 
     Tests replace what starts the script, the collector and the clock. With `is_stepped`, the source has no threads, and
     the test calls `work`.
@@ -95,6 +95,7 @@ class PowerShellSource:
         self._closed = threading.Event()
         self._thread: threading.Thread | None = None
         self._rounds = Rounds(self._name, self._send)
+        self._standalone = self._rounds.addresses.standalone
         services = SourceServices(
             collector, self._clock, self._inbox.put, self._on_collector_error, self._closed, is_stepped
         )
@@ -247,19 +248,27 @@ class PowerShellSource:
             self._deliver_refusal()
         if not reading.cluster_answers:
             self._report_lost_cluster()
+        elif self._standalone.name and not self._has_full_reading:
+            self._report_unlisted_vms()
+
+    def _report_unlisted_vms(self) -> None:
+        answer = self._rounds.questions.last(self._standalone.name, Part.STATES)
+        if answer is not None and answer.failure is not None:
+            self._report(troubles.unlisted_vms_trouble(self._name, answer.failure))
 
     def _report_lost_cluster(self) -> None:
         failure = self._rounds.cluster_failure
         if failure is not None and failure.is_denied and not self._has_full_reading:
             self._report(troubles.connecting_trouble(self._name, failure))
         elif failure is None or not failure.is_denied:
-            self._report(troubles.lost(self._origin.cluster, failure))
+            lost = troubles.lost_host if self._standalone.name else troubles.lost
+            self._report(lost(self._origin.cluster, failure))
 
     def _deliver_refusal(self) -> None:
         computers = self._rounds.questions.refusing_computers
         if self._is_collector_refused and not computers:
             computers = [self._origin.cluster]
-        refusal = troubles.refusal_of(computers)
+        refusal = troubles.refusal_of(computers, is_standalone=bool(self._standalone.name))
         if refusal != self._delivered_refusal:
             self._delivered_refusal = refusal
             self._deliver(refusal)
@@ -366,6 +375,10 @@ class PowerShellSource:
         """Deliver an outline as soon as the cluster's name is known, because the name selects its recording."""
         assembler = self._rounds.assembler
         name = assembler.names.cluster or name_of_cluster(self._name, assembler.identity, assembler.nodes)
+        if self._standalone.name:
+            name = self._standalone.name
+            if not self._can_open_host(reading):
+                return
         if not (name or self._configuration.has_read_all) or not reading.cluster_answers:
             return
         has_read_roles = assembler.names.cluster or self._configuration.has_read_all
@@ -378,11 +391,26 @@ class PowerShellSource:
             offset_minutes = computer_offset_minutes(reading.time_ms)
         self._origin = ReadingOrigin(name or self._name, utc_offset_minutes=offset_minutes)
         self._has_full_reading = True
-        if not self._configuration.has_read_all:
+        if self._configuration.has_read_all:
+            return
+        if self._standalone.name:
+            self._deliver(outline_of_host(reading, self._origin, self._standalone.domain))
+        else:
             self._deliver(outline_of(reading, self._origin, assembler.identity, assembler.role_names))
+
+    def _can_open_host(self, reading: LightReading) -> bool:
+        """No role tells of a host's VMs, so without their list it would look empty."""
+        return self._is_host_confirmed and all(node.silence is None for node in reading.nodes)
+
+    @property
+    def _is_host_confirmed(self) -> bool:
+        return not self._standalone.has_cluster_service or self._rounds.assembler.names.is_standalone
 
     def _on_collector_error(self, error: InventoryError) -> None:
         trouble = troubles.trouble_of(error, TroubleKind.FULL_READING)
+        if not self._is_host_confirmed and trouble.kind is not TroubleKind.DENIED:
+            # This may be a node whose Cluster service was disabled by hand.
+            trouble = troubles.connecting_trouble(self._name, self._standalone.cluster_failure)
         if trouble.kind is TroubleKind.DENIED and self._has_full_reading:
             self._is_collector_refused = True
             self._deliver_refusal()

@@ -23,6 +23,11 @@ class WatchQuery(NamedTuple):
     is_optional: bool = False
     """Whether a healthy node may lack its class."""
 
+    @property
+    def needs_cluster(self) -> bool:
+        """Whether a host without a cluster isn't asked."""
+        return self.wmi_class.startswith("MSCluster_") or self.part is Part.LOG or "LiveMigration" in self.wmi_class
+
 
 WATCH_QUERIES = {
     "Nodes": WatchQuery(Part.CLUSTER, "MSCluster_Node", "States of nodes", "the cluster"),
@@ -76,4 +81,15 @@ WATCH_QUERIES = {
     "Blackouts": WatchQuery(Part.LOG, "Hyper-V-VMMS-Admin", "Event log", "the blackouts of live migrations"),
     "Logs": WatchQuery(Part.EVENTS, EVENT_LOGS, "Events of incidents", "the causes of failures, or earlier incidents"),
 }
-"""By their names in the script."""
+"""Those of a cluster, by their names in the script."""
+_ONLY_OF_HOSTS = {
+    "Services": WatchQuery(Part.CLUSTER, "Win32_Service", "Services", "the host"),
+    "Computers": WatchQuery(Part.CLUSTER, "Win32_ComputerSystem", "Name", "the host's name"),
+    "Drives": WatchQuery(Part.STORAGE, "Win32_Volume", "Drives", "the free space of its drives"),
+    "Managers": WatchQuery(
+        Part.STATES, "Msvm_VirtualSystemManagementService", "Rights to Hyper-V", "whether it really has no VMs"
+    ),
+}
+HOST_QUERIES = _ONLY_OF_HOSTS | {name: query for name, query in WATCH_QUERIES.items() if not query.needs_cluster}
+"""Those of a host without a cluster."""
+ALL_QUERIES = WATCH_QUERIES | HOST_QUERIES

@@ -140,7 +140,11 @@ def _off_or_saved(before: VmState | None) -> VmState:
 
 
 def volume_readings(rows: Rows, names: KnownNames, nodes: Mapping[str, str]) -> tuple[VolumeReading, ...]:
-    """Return the shared volumes of the latest full reading. `nodes` has the nodes by their case-folded names."""
+    """Return the last full reading's shared volumes, or a host's drives. `nodes` is keyed by case-folded names."""
+    if rows.drives is not None:
+        # A volume without a letter or a folder only has a name that begins with two backslashes.
+        drives = (row for row in rows.drives if row.root[1:2] == ":")
+        return tuple(VolumeReading(row.root.rstrip("\\"), free_bytes=row.free_bytes) for row in drives)
     resources = {row.name.casefold(): row for row in rows.resources or ()}
     volumes = {folder_of(row.name).casefold(): row for row in rows.volumes or ()}
     free_megabytes = {row.path.rstrip("\\").casefold(): row.free_megabytes for row in rows.partitions or () if row.path}

@@ -79,9 +79,9 @@ class CarriedCluster:
             self.source.read(seconds)
             self.session.work()
 
-    def prepare(self, request):
+    def prepare(self, request, values=VALUES):
         """Return the proposal, or raise the reason."""
-        answer = self.gate.prepare(request, VALUES)
+        answer = self.gate.prepare(request, values)
         self.session.work()
         if not answer.done():
             self.read(seconds=1)

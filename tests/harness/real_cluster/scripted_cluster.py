@@ -85,6 +85,7 @@ class Query(NamedTuple):
     columns: list[str]
     where: str
     is_needed: bool
+    only_for: str
 
 
 def _queries(text: str) -> Iterator[Query]:
@@ -92,13 +93,23 @@ def _queries(text: str) -> Iterator[Query]:
         fields = dict(re.findall(r"(\w+) = '([^']*)'", entry))
         wmi_class = fields.get("Class") or {"Blackouts": "Log", "Logs": "Events"}[fields["Name"]]
         place = fields["Name"], fields.get("Namespace", ""), wmi_class
-        yield Query(*place, fields["Columns"].split(", "), fields.get("Filter", ""), "IsNeeded = $true" in entry)
+        columns = fields["Columns"].split(", ")
+        yield Query(*place, columns, fields.get("Filter", ""), "IsNeeded = $true" in entry, fields.get("For", ""))
 
 
-QUERIES = {
+EVERY_QUERY = {
     part: list(_queries(text))
     for part, text in re.findall(r"(?ms)^    (\w+) = @\($(.*?)^    \)", SCRIPT.read_text(encoding="ascii"))
 }
+QUERIES = {part: [query for query in queries if query.only_for != "host"] for part, queries in EVERY_QUERY.items()}
+"""Those that a cluster is asked."""
+
+
+def queries_for(question: ScriptQuestion) -> list[Query]:
+    """Return the queries that the script sends for a question."""
+    if question.standalone:
+        return [query for query in EVERY_QUERY[question.part.value] if query.only_for != "cluster"]
+    return QUERIES[question.part.value]
 
 
 class Script(Protocol):
@@ -118,7 +129,7 @@ class ImitatedScript:
 
 def _imitated(question: ScriptQuestion, tables: Tables) -> dict[str, Any]:
     rows, failures = {}, {}
-    for query in QUERIES[question.part.value]:
+    for query in queries_for(question):
         table = tables(question.computer, query.wmi_class)
         if isinstance(table, list) and query.name == "Logs":
             rows[query.name] = [_log_after(question.after, log) for log in table]
@@ -169,7 +180,7 @@ class RealScript:
 
     def write_tables(self, question: ScriptQuestion, tables: Tables) -> None:
         """Write the files from which the stand-ins answer a question."""
-        for query in QUERIES[question.part.value]:
+        for query in queries_for(question):
             text = json.dumps(tables(question.computer, query.wmi_class))
             (self.folder / f"{question.computer} {query.wmi_class}.json").write_text(text, encoding="ascii")
 

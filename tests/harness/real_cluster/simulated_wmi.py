@@ -68,7 +68,7 @@ class SimulatedWmi:
         """Whether DNS knows a name."""
         self.events: defaultdict[tuple[str, WindowsLog], list[WindowsEvent]] = defaultdict(list)
         """What each node has logged."""
-        self._witness: Any = inventory_of(simulated.world.cluster.record())["quorum"]
+        self._witness: Any = inventory_of(simulated.world.cluster.record()).get("quorum", {})
         self._totals: defaultdict[tuple[str, str], float] = defaultdict(float)
         self._disks: dict[tuple[str, str], tuple[float, float]] = {}
         self._busy_seconds: dict[tuple[str, str], float] = {}
@@ -200,7 +200,8 @@ class SimulatedWmi:
         if wmi_class == "Msvm_ConcreteJob":
             return [self._job(job, _JOB_TYPES[job.kind]) for job in jobs if job.kind in _JOB_TYPES]
         return {
-            "Win32_ComputerSystem": [{"Domain": "practice.example"}],
+            "Win32_ComputerSystem": [{"Name": node, "Domain": "practice.example"}],
+            "Win32_Service": [{"Name": name, "Started": True, "StartMode": "Auto"} for name in ("ClusSvc", "vmms")],
             "Log": self._log[node],
             "Msvm_GuestNetworkAdapterConfiguration": [_guest_adapter(vm) for vm in self.truth.vms if vm.node == node],
             "Win32_OperatingSystem": [

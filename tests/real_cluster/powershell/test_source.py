@@ -416,7 +416,7 @@ def threaded(
     [
         ("OFFICE", "sys.exit(7)", TroubleKind.CONSTRAINED),
         ("OFFICE", "sys.exit('See about_Execution_\\nPolicies')", TroubleKind.SCRIPTS_BLOCKED),
-        ("OFFICE", "sys.exit(9)", TroubleKind.POWERSHELL_ENDED),
+        ("OFFICE", "sys.exit(99)", TroubleKind.POWERSHELL_ENDED),
         ("a; Stop-VM", "", TroubleKind.NOT_FOUND),
     ],
 )

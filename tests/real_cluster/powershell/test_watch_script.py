@@ -15,17 +15,17 @@ import tree_sitter_powershell
 
 from hvgui.real_cluster.powershell.lines import Part, Rows
 from hvgui.real_cluster.powershell.node_jobs import JOB_KINDS
-from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
+from hvgui.real_cluster.powershell.watch_queries import HOST_QUERIES, WATCH_QUERIES
 from powershell_checker import code
-from scripted_cluster import QUERIES, SCRIPT
+from scripted_cluster import EVERY_QUERY, QUERIES, SCRIPT
 
 TEXT = SCRIPT.read_text(encoding="ascii")
-ALL_QUERIES = [query for queries in QUERIES.values() for query in queries]
+ALL_QUERIES = [query for queries in EVERY_QUERY.values() for query in queries]
 COMMANDS = {
     *("CimCmdlets\\Get-CimInstance", "Get-WinEvent", "CimCmdlets\\New-CimSession", "New-PSSessionOption"),
     *("ConvertFrom-Json", "ConvertTo-Json", "Get-Instances", "Get-Blackouts", "Add-Rows"),
     *("Get-Logs", "Get-LogExcerpt", "Get-LogRecords", "Get-EventEntries", "Get-FrequentIds", "Get-UtcText"),
-    *("Read-Events", "Get-ShellOption", "Get-EventMessage"),
+    *("Read-Events", "Get-ShellOption", "Get-EventMessage", "Get-IncidentEvents"),
 }
 WHOLE_COMMANDS = (
     r"Import-Module -Name CimCmdlets",
@@ -33,7 +33,7 @@ WHOLE_COMMANDS = (
     r"Invoke-Command -ComputerName \$Computer -SessionOption \(Get-ShellOption\) -ScriptBlock \{.*\}",
     (
         r"Invoke-Command -ComputerName \$Computer -SessionOption \(Get-ShellOption\) "
-        r"-ScriptBlock \$\{function:Get-IncidentEvents\} -ArgumentList \$After"
+        r"-ScriptBlock \$\{function:Get-IncidentEvents\} -ArgumentList \$After, \$false, \$IsStandalone"
     ),
 )
 """These could run other code, so their arguments are fixed too. The block is checked like the rest."""
@@ -85,7 +85,9 @@ OUTSIDE_THE_EXTRACT = {
     "Win32_PerfRawData_Counters_RDMAActivity": (
         "Name RDMAInboundBytesPersec RDMAOutboundBytesPersec Timestamp_PerfTime Frequency_PerfTime"
     ),
-    "Win32_ComputerSystem": "Domain",
+    "Win32_ComputerSystem": "Name Domain",
+    "Win32_Service": "Name Started StartMode",
+    "Win32_Volume": "Name FreeSpace DriveType",
 }
 """From Microsoft's reference, and the definitions of the counters for 2019 in microsoft/wmi."""
 
@@ -169,6 +171,7 @@ def test_every_class_and_property_exists(release: str) -> None:
     namespaces["root/cimv2"] |= {name: text.split() for name, text in OUTSIDE_THE_EXTRACT.items()}
     # From Microsoft's references of the two providers.
     namespaces["root/virtualization/v2"]["Msvm_GuestNetworkAdapterConfiguration"] = ["InstanceID", "IPAddresses"]
+    namespaces["root/virtualization/v2"].setdefault("Msvm_VirtualSystemManagementService", ["Name"])
     namespaces["root/mscluster"]["MSCluster_Cluster"] = ["Name"]
     queries = [query for query in ALL_QUERIES if query.namespace]
     assert len(queries) == TEXT.count(" Class = ") > 10
@@ -196,3 +199,4 @@ def test_each_query_says_what_it_shows() -> None:
     in_script["Logs"] = ("events", "event logs")
     in_script["Blackouts"] = ("log", "Hyper-V-VMMS-Admin")
     assert {name: (query.part.value, query.wmi_class) for name, query in WATCH_QUERIES.items()} == in_script
+    assert set(HOST_QUERIES) == {query.name for query in ALL_QUERIES if query.only_for != "cluster"}
