@@ -128,6 +128,30 @@ jobs:
           path: dist/*
           if-no-files-found: error
 
+  # The only job that reaches a real Hyper-V. GitHub doesn't support nested VMs, so no release waits for it.
+  hyper-v:
+    strategy:
+      fail-fast: false
+      matrix:
+        # Both come with Hyper-V and without Failover Clustering.
+        os: [windows-2022, windows-2025]
+    runs-on: ${{ matrix.os }}
+    continue-on-error: true
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.11"
+      - name: Read and change a tiny VM through hvgui
+        shell: pwsh
+        run: python packaging/check_hyper_v.py --yes --folder $env:RUNNER_TEMP --report hyper-v-check.json
+      - uses: actions/upload-artifact@v7
+        if: always()
+        with:
+          name: check-of-hyper-v-${{ matrix.os }}
+          path: hyper-v-check.json
+
   release:
     if: startsWith(github.ref, 'refs/tags/v')
     needs: [test, build]
@@ -138,6 +162,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v7
         with:
+          pattern: hvgui-*
           path: dist
           merge-multiple: true
       - name: Check the packages and publish them with their checksums

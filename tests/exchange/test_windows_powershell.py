@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from collector_runs import QUIET, needs_powershell, run
+from hvgui.exchange.inventory.collector import WITHOUT_WINDOWS_POWERSHELL, find_powershell
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.shipped import shipped_folder
 from powershell_program import COMMAND, program_for_tests, quotable
@@ -18,6 +19,7 @@ from runbook_labs import record_of, rehearsed
 
 TESTS = quotable(Path(__file__).parents[1])
 RESOURCES = quotable(shipped_folder())
+PACKAGING = Path(__file__).parents[2] / "packaging"
 NOT_INSTALLED = 77
 IN_NET_FRAMEWORK = {
     *("AppendAllText", "Ceiling", "Combine", "ConvertFromUtf32", "Create", "CreateInstance", "CreateRunspace"),
@@ -40,8 +42,25 @@ def test_windows_powershell_is_used_where_it_exists(tmp_path: Path, monkeypatch:
     assert program_for_tests("win32") == str(program)
 
 
+def test_hvgui_itself_finds_no_windows_powershell_in_tests(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("SYSTEMROOT", str(tmp_path))
+    program = tmp_path / "System32" / "WindowsPowerShell" / "v1.0" / "powershell.exe"
+    program.parent.mkdir(parents=True)
+    program.touch()
+    assert find_powershell(system="win32") is None
+    monkeypatch.delenv(WITHOUT_WINDOWS_POWERSHELL)
+    assert find_powershell(system="win32") == str(program)
+
+
+def test_only_one_function_finds_windows_powershell() -> None:
+    sources = [*PACKAGING.with_name("hvgui").rglob("*.py"), *PACKAGING.glob("hyper_v_check/*.py")]
+    names_program = re.compile(r'"(powershell|pwsh)\.exe"|[(\[]"(powershell|pwsh)"')
+    finders = {path.name for path in sources if names_program.search(path.read_text(encoding="utf-8"))}
+    assert finders == {"collector.py"}
+
+
 def test_no_script_or_stand_in_calls_a_method_of_a_newer_dotnet() -> None:
-    scripts = [path for folder in (TESTS, RESOURCES) for path in folder.rglob("*.ps*1")]
+    scripts = [path for folder in (TESTS, RESOURCES, PACKAGING) for path in folder.rglob("*.ps*1")]
     text = "\n".join(path.read_text(encoding="utf-8") for path in scripts)
     called = set(re.findall(r"\]::(\w+)\(", text))
     assert called
@@ -52,7 +71,8 @@ def test_no_script_or_stand_in_calls_a_method_of_a_newer_dotnet() -> None:
 @needs_powershell
 def test_no_script_or_stand_in_has_operators_of_powershell_7() -> None:
     ended = run(
-        f"foreach ($file in Get-ChildItem '{TESTS}', '{RESOURCES}' -Recurse -Include *.ps1, *.psm1) {{"
+        f"foreach ($file in Get-ChildItem '{TESTS}', '{RESOURCES}', '{quotable(PACKAGING)}'"
+        " -Recurse -Include *.ps1, *.psm1) {"
         " $tokens = $errors = $null;"
         " $null = [Management.Automation.Language.Parser]::ParseFile($file.FullName, [ref] $tokens, [ref] $errors);"
         " if ($tokens.Kind -match '^(Question.*|AndAnd|OrOr)$') { $file.Name } }"

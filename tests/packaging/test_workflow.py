@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from fnmatch import fnmatchcase
 from pathlib import Path
 from typing import Any
 
@@ -46,6 +47,15 @@ def test_publishing_waits_for_all_tests(workflow: dict[str, Any]) -> None:
     assert jobs["test"]["steps"][-1]["run"].endswith('test -m "thorough or not thorough"')
 
 
+def test_check_of_hyper_v_blocks_no_release_and_is_not_published(workflow: dict[str, Any]) -> None:
+    jobs = workflow["jobs"]
+    assert jobs["hyper-v"]["continue-on-error"]
+    assert not any("hyper-v" in job.get("needs", ()) for job in jobs.values())
+    published = jobs["release"]["steps"][0]["with"]["pattern"]
+    uploads = {name: jobs[name]["steps"][-1]["with"]["name"] for name in ("build", "hyper-v")}
+    assert [job for job, name in uploads.items() if fnmatchcase(name, published)] == ["build"]
+
+
 def test_everything_has_a_time_limit(workflow: dict[str, Any]) -> None:
     jobs = workflow["jobs"]
     assert all(isinstance(job["timeout-minutes"], int) for job in jobs.values())
@@ -57,7 +67,7 @@ def test_everything_has_a_time_limit(workflow: dict[str, Any]) -> None:
 def test_referenced_scripts_and_files_exist(workflow: dict[str, Any]) -> None:
     lines = [line for step in steps(workflow) for line in step.get("run", "").replace("\\\n", " ").splitlines()]
     scripts = {word for line in lines for word in shlex.split(line, posix=False) if word.startswith("packaging/")}
-    assert scripts == {"packaging/bootstrap.py", "packaging/build.py"}
+    assert scripts == {"packaging/bootstrap.py", "packaging/build.py", "packaging/check_hyper_v.py"}
     named = {word for line in lines for word in re.findall(r"\b(?:packaging|resources)/[\w./-]+", line)}
     assert {name for name in named if not (ROOT / name).exists()} == set()
 

@@ -30,6 +30,8 @@ SCRIPT_NAME = "Collect-HvguiInventory.ps1"
 USUAL_SAMPLE_SECONDS = 10
 LONGEST_SAMPLE_SECONDS = 3_600
 """The limit, which the script has too. A sample is one average, so a longer one would hide the busy hours."""
+WITHOUT_WINDOWS_POWERSHELL = "HVGUI_WITHOUT_WINDOWS_POWERSHELL"
+"""While this environment variable is set, hvgui can't reach a real Hyper-V. Tests and the smoke test set it."""
 _SILENT_MINUTES = 3
 _FILE_NAME = "inventory.json"
 _PART = re.compile(r"Part (?P<number>\d{1,6}): (?P<kind>cluster|node|configuration)")
@@ -205,6 +207,8 @@ def find_powershell(variables: Mapping[str, str] = os.environ, system: str = sys
     """
     if system != "win32":
         return shutil.which("powershell")
+    if variables.get(WITHOUT_WINDOWS_POWERSHELL):
+        return None
     # A search would begin in the current folder, where anyone may have put a powershell.exe.
     windows = Path(variables.get("SYSTEMROOT", "C:\\Windows"))
     program = windows / "System32" / "WindowsPowerShell" / "v1.0" / "powershell.exe"

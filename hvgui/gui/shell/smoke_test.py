@@ -6,6 +6,7 @@ are stored in a temporary folder.
 
 from __future__ import annotations
 
+import os
 import sys
 import tempfile
 import time
@@ -21,6 +22,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.inventory.collector import WITHOUT_WINDOWS_POWERSHELL
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.opening import LAB_SUFFIX
@@ -43,6 +45,8 @@ class SmokeError(Exception):
 
 def run_smoke(log: Callable[[str], None]) -> str:
     """Run the test and report each step. Return an empty string, or a sentence about the failure."""
+    # It also runs on computers with real VMs. The process ends with the test.
+    os.environ[WITHOUT_WINDOWS_POWERSHELL] = "1"
     before = qInstallMessageHandler(_pass_on)
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-smoke-", ignore_cleanup_errors=True) as folder:

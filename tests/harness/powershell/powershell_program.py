@@ -29,7 +29,8 @@ def program_for_tests(system: str = sys.platform) -> str:
     if system != "win32":
         installed = Path.home() / ".cache" / "hvgui-powershell" / "bin"
         return shutil.which("pwsh") or shutil.which("pwsh", path=installed) or ""
-    program = find_powershell(system=system)
+    # Only tests may find it, because `isolated` hides its modules.
+    program = find_powershell({"SYSTEMROOT": os.environ.get("SYSTEMROOT", "C:\\Windows")}, system)
     # Wine has a powershell.exe that does nothing, and no modules.
     if program and Path(program).with_name("Modules").is_dir():
         return program
@@ -57,7 +58,7 @@ def _link_to_checkout() -> Path:
     try:
         link.symlink_to(_CHECKOUT, target_is_directory=True)
     except OSError:  # Windows lets only some accounts create links.
-        for name in ("resources", "tests"):
+        for name in ("packaging", "resources", "tests"):
             shutil.copytree(_CHECKOUT / name, link / name, ignore=shutil.ignore_patterns("*.py", "*.pyc", "*.hvlab"))
     return link
 

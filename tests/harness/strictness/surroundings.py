@@ -17,6 +17,8 @@ import time
 from pathlib import Path
 from xml.sax.saxutils import escape
 
+from hvgui.exchange.inventory.collector import WITHOUT_WINDOWS_POWERSHELL
+
 FONT_FOLDER = Path(__file__).resolve().parents[2] / "data" / "fonts"
 OWN_FAMILY = "DejaVu Sans"
 OWN_FIXED_FAMILY = "DejaVu Sans Mono"
@@ -42,6 +44,7 @@ def use_neutral_surroundings() -> None:
     for name in [name for name in os.environ if name.startswith(_DESKTOP_SETTINGS)]:
         del os.environ[name]
     os.environ["QT_QPA_PLATFORM"] = os.environ.get("HVGUI_TEST_PLATFORM", "offscreen")
+    os.environ[WITHOUT_WINDOWS_POWERSHELL] = "1"
     _use_neutral_locale()
     _use_utc()
     _use_plain_temporary_folder()

@@ -1,0 +1,120 @@
+"""The six steps of a host without a cluster, on stand-ins that have neither WinRM nor the cluster module."""
+
+import contextlib
+import json
+
+import pytest
+from hyper_v_check.stages import import_of
+from msgspec.structs import replace
+
+from carried_cluster import CarriedCluster
+from changing_host import ChangingHost
+from collector_runs import needs_powershell
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.runbook.script import runbook_script
+from hvgui.lab.batch.runbook import replay_as_runbook
+from hvgui.lab.file.reading import LoggedRequest
+from hvgui.real_cluster.following.moment_lab import world_of_moment
+from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.requests.storage.disks import AddDisks, NewDisk
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+from hvgui.requests.vms.snapshots import TakeSnapshot
+from one_host import desktop, host_record, server
+from stepped_source import SteppedSource
+
+pytestmark = [needs_powershell, pytest.mark.thorough]
+_EXPORT = "D:\\Exports\\TEST1"
+_CHANGES = [
+    *("Set-VMMemory", "Start-VM", "Stop-VM", "Checkpoint-VM", "New-VHD", "Add-VMHardDiskDrive"),
+    *("Compare-VM", "Rename-VM", "Disconnect-VMNetworkAdapter", "Import-VM"),
+]
+
+
+def _requests(cluster):
+    first, second, *_ = cluster.vms.values()
+    off = next(vm for vm in cluster.vms.values() if vm.name == "TEST1")
+    return (
+        SetMemory(off.id, replace(off.memory.settings, startup_bytes=2 * GIB)),
+        StartVm(off.id),
+        ShutDownVm(first.id),
+        TakeSnapshot(second.id, "Before"),
+        AddDisks(second.id, (NewDisk(DiskKind.DYNAMIC, "data", GIB, local_node=second.owner),)),
+        import_of(off, "COPY1", "D:\\VMs"),
+    )
+
+
+def _with_export(inventory):
+    exported = next(vm for vm in inventory["vms"] if vm["Name"] == "TEST1")
+    file = {"Path": f"{_EXPORT}\\Virtual Machines\\{exported['Id']}.vmcx", "FileSize": 1, "VM": exported}
+    return inventory | {"files": [file]}
+
+
+def _proposals(inventory, folder, count=None):
+    carried = CarriedCluster(folder / "host.hvrec", SteppedSource(SimulatedCluster(host_record(inventory))))
+    with contextlib.closing(carried.session):
+        assert carried.gate.allow(carried.session.name)
+        proposals = []
+        for request in _requests(carried.cluster)[:count]:
+            proposals.append(carried.prepare(request, {"ExportFolder": _EXPORT}))
+            carried.send(proposals[-1])
+            assert carried.settle().result == "A poll has confirmed it."
+        return proposals
+
+
+def _runbook(inventory):
+    record = host_record(inventory)
+    requests = _requests(Cluster(record))
+    logged = [LoggedRequest(row + 1, row * 600 * 10**9, request) for row, request in enumerate(requests)]
+    return runbook_script(replay_as_runbook(world_of_moment(record, 0), logged, 7_200 * 10**9))
+
+
+def _script(way, inventory, folder, count=None):
+    """Return a script that runs all steps in one of the three ways, and exits with 0 if they succeed."""
+    if way == "pasted":
+        return "\n".join((*(proposal.pasted for proposal in _proposals(inventory, folder, count)), "exit 0"))
+    if way == "runbook":
+        calls = [(_runbook(inventory), f"-ExportFolder '{_EXPORT}'")]
+    else:
+        calls = [(proposal.script, f"-SendBy {2**60}") for proposal in _proposals(inventory, folder, count)]
+    lines = []
+    for number, (text, arguments) in enumerate(calls):
+        path = folder / f"{number}.ps1"
+        path.write_text(text, encoding="utf-8-sig")
+        lines += [f"& '{path}' {arguments}", "if ($LASTEXITCODE) { exit 1 }"]
+    return "\n".join(lines)
+
+
+@pytest.mark.parametrize(
+    ("way", "inventory", "at"),
+    [
+        ("sent", desktop, ""),
+        ("pasted", desktop, ""),
+        ("runbook", desktop, ""),
+        pytest.param("sent", server, "ADMIN1", marks=pytest.mark.release),
+    ],
+)
+def test_all_six_steps_run(tmp_path, way, inventory, at):
+    host = ChangingHost(tmp_path / "host", _with_export(inventory()), at=at)
+    ended = host.run(_script(way, inventory(), tmp_path))
+    assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert [command for command, _ in host.calls("Change")] == _CHANGES
+    assert bool(host.calls("WinRM")) is bool(at)
+
+
+@pytest.mark.parametrize(
+    ("way", "condition", "domain", "reason"),
+    [
+        ("sent", "cluster-stopped", "millbrook.example", "has become a node of a cluster"),
+        ("runbook", "no-rights", "millbrook.example", "Hyper-V Administrators"),
+        ("pasted", "", "other.example", "and not to MILL-HV1.millbrook.example"),
+    ],
+)
+def test_nothing_is_changed_on_another_host_than_was_read(tmp_path, way, condition, domain, reason):
+    real = json.loads(json.dumps(server()).replace("millbrook.example", domain))
+    host = ChangingHost(tmp_path / "host", _with_export(real), condition=condition)
+    ended = host.run(_script(way, server(), tmp_path, count=1))
+    assert reason in " ".join((ended.stdout + ended.stderr).replace("|", " ").split())
+    assert host.calls("Change") == []
