@@ -13,9 +13,8 @@ from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.results.validation import ValidationReport, ValidationResult, Verdict
 from hvgui.cluster.results.what_if import WhatIfOutcome, WhatIfReport
 from hvgui.cluster.rules.time_ranges import range_of_moves
-from hvgui.exchange.reports.what_if_report import case_title
+from hvgui.exchange.reports.what_if_report import case_title, trial_cells
 from hvgui.lab.messages.frames import Forecast
-from hvgui.requests.core.problems import is_unknown
 from hvgui.requests.core.request import node_name, vm_name
 from hvgui.requests.findings.unknowns import (
     not_checked_line,
@@ -98,8 +97,8 @@ def assessment_summary(assessment: Assessment) -> PrintedAnswer:
 
 def forecast_summary(forecast: Forecast) -> PrintedAnswer:
     """Return a forecast as the window describes it."""
-    unknowns = (str(problem) for problem in forecast.problems if is_unknown(problem))
-    return PrintedAnswer(" ".join((forecast.message, *unknowns, not_checked_line(forecast.not_checked))).rstrip())
+    caveats = (caveat.text for caveat in forecast.harm.caveats if caveat.text not in forecast.message)
+    return PrintedAnswer(" ".join((forecast.message, *caveats, not_checked_line(forecast.not_checked))).rstrip())
 
 
 def what_if_summary(cluster: Cluster, report: WhatIfReport) -> PrintedAnswer:
@@ -110,17 +109,10 @@ def what_if_summary(cluster: Cluster, report: WhatIfReport) -> PrintedAnswer:
 
 def what_if_row(cluster: Cluster, one: WhatIfOutcome) -> tuple[str, ...]:
     """Return one trial as a row for `WHAT_IF_HEADS`."""
-    if one.refused:
-        return (case_title(one, cluster), "refused", "", "", "", "", "")
-    return (
-        case_title(one, cluster),
-        str(len(one.fates)),
-        str(len(one.stays_down)) if one.has_quorum else "all: no quorum",
-        one.downtime_text(one.longest_down_seconds) if one.fates and one.is_anything_back else "",
-        str(one.clients),
-        one.duration_text if one.is_anything_back else "",
-        ", ".join(node_name(cluster, node) for node in one.overloaded),
-    )
+    *counts, overloaded, duration = trial_cells(one, cluster)
+    if not one.has_quorum:
+        counts[1] = "all: no quorum"
+    return case_title(one, cluster), *counts, duration, overloaded
 
 
 def balance_summary(cluster: Cluster, plan: BalancePlan) -> PrintedAnswer:

@@ -15,7 +15,7 @@ from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.balance_plan import PlannedMove
-from hvgui.cluster.rules.blackout import notice_verb
+from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -55,7 +55,8 @@ def move_of(lab: Lab, number: int = 0, to: int = 1) -> Forecast:
 
 
 def verb_of(result: Forecast) -> str:
-    return notice_verb(result.blackout_seconds.middle, result.time_range)
+    verbs = {HarmKind.BLACKOUT: "will", HarmKind.POSSIBLE_BLACKOUT: "may"}
+    return "".join(verbs[entry.kind] for entry in result.harm.vms)
 
 
 @pytest.mark.parametrize("other_moves", [0, pytest.param(12, marks=pytest.mark.thorough)])

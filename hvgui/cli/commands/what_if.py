@@ -56,6 +56,7 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
               room: like, memory_bytes, in_all, covered (capacity for more VMs, in total and with N-1 capacity)
               outcomes: list of kind, nodes, load_factor, place, sans, has_quorum, overloaded, seconds, refused,
                 range_seconds (the fast and the slow end of a drain, if a real cluster's speed is a guess),
+                interrupted (whose clients will or may notice a drain), warnings (known faults and unknowns),
                 verdict (yes, yes at a price, unknown, no; null unless nodes or a place fail),
                 fates (vm, node, down_seconds: null if it stays offline, why, connections_lost, streams_stalled,
                 is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
@@ -179,6 +180,8 @@ def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
             "seconds": outcome.seconds,
             "range_seconds": outcome.time_range and outcome.time_range.ends_seconds,
             "refused": outcome.refused,
+            "interrupted": [entry.name for entry in outcome.harm.vms],
+            "warnings": [caveat.text for caveat in outcome.harm.caveats],
             "fates": [
                 msgspec.structs.asdict(fate)
                 | {"vm": cluster.vms[fate.vm].name, "node": None if fate.node is None else names[fate.node]}

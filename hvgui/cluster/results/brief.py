@@ -14,6 +14,8 @@ from hvgui.cluster.results.rating import Rating
 
 RESTS_ON = "Assumptions"
 WHY = "Why?"
+PROMISE = "promise"
+"""The code of a good headline that a known fault or an unknown takes back, such as `Clients won't notice`."""
 _SENTENCE_END = re.compile(r"(?<=[.!?]) (?=[A-Z0-9]|[\w-]+: )")
 """A sentence also begins with the place of a collector's message, such as `quorum:`."""
 
@@ -145,10 +147,13 @@ def judged(brief: Brief, verdict: Remark) -> Brief:
 
 
 def led_by(brief: Brief, reason: Remark) -> Brief:
-    """Return the answer with a remark as its sentence. The former sentence becomes the outcome, or a remark."""
+    """Return the answer with a remark as its sentence. The former one becomes the outcome or a remark.
+
+    A `PROMISE` is dropped instead, if the remark is a problem of the request.
+    """
     remarks = [remark for remark in brief.remarks if remark.text != reason.text]
     outcome = "" if brief.outcome == reason.text else brief.outcome
-    if brief.sentence == reason.text:
+    if brief.sentence == reason.text or (brief.code == PROMISE and reason.code and brief.rating is Rating.GOOD):
         pass
     elif outcome or brief.rating.is_trouble:
         remarks.insert(0, Remark(brief.rating, as_sentence(brief.sentence), brief.code))

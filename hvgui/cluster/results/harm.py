@@ -2,7 +2,8 @@
 
 =========================================================  =====
 A VM stays down, data is lost, or the job can't succeed    red
-A VM is interrupted, and comes back                        amber
+A VM is interrupted and comes back, or a check warns       amber
+A deciding fact isn't known                                gray
 No VM is interrupted                                       green
 =========================================================  =====
 
@@ -18,8 +19,10 @@ from collections.abc import Collection, Iterable
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.incident import IncidentAccount, SpanState, VmOutage, VmRecovery
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import in_seconds
 
@@ -44,6 +47,11 @@ class HarmKind(enum.IntEnum):
     """The same, but it can resume, and the room only lasts for minutes."""
 
     @property
+    def is_blackout(self) -> bool:
+        """Return whether clients will or may notice a migration."""
+        return self in (HarmKind.BLACKOUT, HarmKind.POSSIBLE_BLACKOUT)
+
+    @property
     def is_from_before(self) -> bool:
         """Return whether the job doesn't cause it, but fails to end it."""
         return self in (HarmKind.STILL_PAUSED, HarmKind.PAUSE_AGAIN)
@@ -64,6 +72,10 @@ class VmHarm(msgspec.Struct, frozen=True, gc=False):
     """Whether it's the price of the job's own work on this VM, such as a restart. The job has words for that."""
     full_volume: VolumeId | None = None
     """The volume that has no room for it."""
+    time_range: TimeRange | None = None
+    """That of the migration whose blackout this is, where a real cluster's speed is a guess."""
+    loses_connections: bool = False
+    """Whether that blackout ends the connections, even at the fast end of the range."""
 
     @property
     def is_lasting(self) -> bool:
@@ -100,15 +112,32 @@ class Harm(msgspec.Struct, frozen=True):
     """False: the forecast has ended early, so more may happen."""
     resumable: tuple[VmId, ...] = ()
     """The paused VMs for which the job makes enough room. They wait to be resumed."""
+    unjudged: tuple[VmId, ...] = ()
+    """The VMs whose blackout isn't known, because their memory wasn't read."""
+    caveats: tuple[Remark, ...] = ()
+    """What the simulation doesn't show: the faults that endanger the job, what isn't known, and plain notes."""
 
     @property
     def rating(self) -> Rating:
         """Return the color of the job. Known harm comes before what isn't known."""
         if self.fails or self.loses_data or self.stops_cluster or self.has_lasting_vms:
             return Rating.BAD
-        if self.vms:
+        if self.vms or self.risks:
             return Rating.WARNING
-        return Rating.GOOD if self.is_complete else Rating.UNKNOWN
+        has_doubts = self.unjudged or any(caveat.rating is Rating.UNKNOWN for caveat in self.caveats)
+        return Rating.GOOD if self.is_complete and not has_doubts else Rating.UNKNOWN
+
+    @property
+    def risks(self) -> list[Remark]:
+        """Return the known faults that endanger the job."""
+        return [caveat for caveat in self.caveats if caveat.rating.is_trouble]
+
+    @property
+    def may_hide_losses(self) -> bool:
+        """Return whether it's open if clients keep their connections, whatever they did in the simulation."""
+        if any(entry.loses_connections for entry in self.vms):
+            return False
+        return bool(self.unjudged or self.risks) or any(entry.time_range for entry in self.vms)
 
     @property
     def has_lasting_vms(self) -> bool:
@@ -118,7 +147,9 @@ class Harm(msgspec.Struct, frozen=True):
     def with_vms(self, vms: Iterable[VmHarm]) -> Harm:
         """Return the same harm to these VMs. Of a VM that is listed twice, the worse entry counts."""
         worst: dict[VmId, VmHarm] = {}
-        for entry in sorted(vms, key=lambda entry: (entry.badness, entry.seconds or 0.0), reverse=True):
+        for entry in sorted(
+            vms, key=lambda entry: (entry.badness, entry.loses_connections, entry.seconds or 0.0), reverse=True
+        ):
             worst.setdefault(entry.vm, entry)
         return replace(self, vms=tuple(worst.values()))
 

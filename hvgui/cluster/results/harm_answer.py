@@ -9,9 +9,20 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
-from hvgui.cluster.results.brief import Brief, Figure, Remark, as_sentence, extended, forecast_remarks, led_by, varied
+from hvgui.cluster.results.brief import (
+    PROMISE,
+    Brief,
+    Figure,
+    Remark,
+    as_sentence,
+    extended,
+    forecast_remarks,
+    led_by,
+    varied,
+)
 from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds
 
@@ -20,6 +31,8 @@ HARM = "harm"
 DATA_LOSS = "data-loss"
 LOST_REDUNDANCY = "lost-redundancy"
 """The code of a note on what could no longer fail afterward."""
+CLIENTS_NOTICE = "clients-notice"
+"""The code of a headline that says so of a migration. A remedy is searched for it."""
 _ABOUT_FURTHER_FAILURES = (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES, Aspect.POOL_RESERVE, Aspect.RULES)
 _REDUNDANT_UNLESS_RED = (Aspect.QUORUM, Aspect.POOL_HEALTH)
 _NO_SPARE_VOTE = "no-spare-vote"
@@ -86,11 +99,52 @@ def rated(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
         brief = _led_by_data_loss(brief)
     if _needs_headline(brief, harm):
         brief = led_by_harm(brief, harm, now_ns)
-    if harm.rating is Rating.UNKNOWN:
+    if harm.rating is Rating.UNKNOWN and not harm.is_complete:
         brief = extended(brief, [Remark(Rating.UNKNOWN, _NOT_FORECAST)])
     elif harm.rating.rank > brief.rating.rank:
         brief = replace(brief, rating=harm.rating)
     return with_redundancy_second(with_matching_figures(brief))
+
+
+def clients_brief(harm: Harm, *, is_real: bool, knows_clients: bool = True, names_vms: bool = False) -> Brief:
+    """Return what clients notice of forecast migrations. The caveats, once added, take back a promise.
+
+    `knows_clients`: False for a followed cluster, where nothing measures them.
+    """
+    if harm.vms:
+        groups = [list(alike) for _, alike in groupby(harm.vms, key=lambda entry: entry.kind)]
+        first, *others = (_noticed_text(alike, knows_clients=knows_clients, names_vms=names_vms) for alike in groups)
+        remarks = tuple(Remark(Rating.WARNING, as_sentence(text)) for text in others)
+        return Brief(first, Rating.WARNING, remarks, code=CLIENTS_NOTICE)
+    if harm.unjudged:
+        return Brief("The blackout isn't known", Rating.UNKNOWN)
+    promise = "Clients shouldn't notice" if is_real else "Clients won't notice"
+    return Brief(promise if knows_clients else "The blackout should be short", Rating.GOOD, code=PROMISE)
+
+
+def _noticed_text(alike: Sequence[VmHarm], *, knows_clients: bool, names_vms: bool) -> str:
+    vms = few_names([entry.name for entry in alike])
+    clients = f"Clients of {vms}" if names_vms else "Clients"
+    if alike[0].kind is HarmKind.POSSIBLE_BLACKOUT:
+        return f"{clients} may notice"
+    if alike[0].loses_connections and not names_vms:
+        return "Clients will lose their connections"
+    if knows_clients:
+        return f"{clients} will notice"
+    return f"{vms} will have a long blackout" if names_vms else "The blackout will be long"
+
+
+def clients_sentences(harm: Harm, *, is_real: bool, when: str = "") -> str:
+    """Return whose clients notice migrations, with the longest blackout. `when` follows the word `notice`."""
+    noticed = clients_brief(harm, is_real=is_real, names_vms=True)
+    first = f"{noticed.sentence}{when}: the longest blackout is {longest_blackout_text(harm, is_real=is_real)}."
+    return " ".join((first, *(remark.text for remark in noticed.remarks)))
+
+
+def longest_blackout_text(harm: Harm, *, is_real: bool) -> str:
+    """Format the longest of the blackouts that clients notice."""
+    longest = max(harm.vms, key=lambda entry: entry.seconds or 0.0)
+    return blackout_text(longest.seconds or 0.0, longest.time_range, is_real=is_real)
 
 
 def with_matching_figures(brief: Brief) -> Brief:
@@ -151,7 +205,8 @@ def reasons_of_job(told: Brief, worse: Assessment, covered: Iterable[Aspect], wh
         text = trouble.forecast or trouble.sentence
         if text in in_summary or text == told.sentence:
             reasons.append(remark_on_job(trouble, short_text(trouble, worse, when) or text))
-    return reasons
+    # Of the notes, those on lost redundancy matter most.
+    return sorted(reasons, key=lambda reason: reason.code != LOST_REDUNDANCY)
 
 
 def short_text(trouble: Statement, assessment: Assessment, when: str) -> str:

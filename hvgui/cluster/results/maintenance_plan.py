@@ -195,9 +195,13 @@ class VmNight(msgspec.Struct, frozen=True, gc=False):
     """The longest blackout of its live migrations."""
     downtimes: tuple[Downtime, ...] = ()
     clients_notice: bool = False
-    """Whether it has downtime, loses connections, stalls a video, or runs on a node that lacks its network."""
+    """Whether it has downtime, runs on a node that lacks its network, or has a blackout that clients feel."""
     migration_range: TimeRange | None = None
     """That of the live migration with the longest blackout, where a real cluster's speed is a guess."""
+    only_waits: bool = False
+    """Whether its clients notice nothing but a long blackout, in which they keep their connections."""
+    is_uncertain: bool = False
+    """Whether they only notice at the slow end of that range."""
 
     @property
     def is_interrupted(self) -> bool:
@@ -247,6 +251,11 @@ class Night(msgspec.Struct, frozen=True):
         if self.move_range is None:
             return 0
         return nanoseconds(self.move_range.high_seconds - self.move_range.seconds)
+
+    @property
+    def cut_vms(self) -> set[VmId]:
+        """Return the VMs whose clients do more than wait, which is all that other runs record."""
+        return {vm.vm for vm in self.vms if vm.is_interrupted and not vm.only_waits}
 
     @property
     def is_completed(self) -> bool:

@@ -11,6 +11,8 @@ from hvgui.cluster.values.ids import SanId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 
+LONG_BLACKOUT_SECONDS = 2.0
+"""From here on, users feel a blackout even if their connections survive. An estimate."""
 REAL_BLACKOUT_SECONDS = 1.0
 """What even an idle VM may have on a real cluster. An estimate: the one posted event 20415 has 0.6 s."""
 _UNITS = (("s", 1.0, 90.0), ("min", 60.0, 90.0), ("h", 3600.0, 48.0), ("d", 86_400.0, math.inf))
@@ -138,6 +140,11 @@ def duration_text(seconds: float, time_range: TimeRange | None) -> str:
     if time_range is None:
         return f"about {format_seconds(seconds)}"
     return time_range.text
+
+
+def is_long_blackout(blackout_seconds: float) -> bool:
+    """Return whether users feel a blackout that is known exactly. A forecast is judged in `rules/blackout.py`."""
+    return blackout_seconds >= LONG_BLACKOUT_SECONDS
 
 
 def blackout_text(blackout_seconds: float, time_range: TimeRange | None = None, *, is_real: bool) -> str:

@@ -8,12 +8,16 @@ import msgspec
 
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.harm import NO_HARM, Harm
+from hvgui.cluster.results.harm_answer import remark_on_job
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.results.verdict import (
+    OF_DOWN_VMS,
     Failure,
     FailureVerdict,
     StatedVerdict,
+    VerdictValue,
 )
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import format_seconds
@@ -100,6 +104,7 @@ class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_cut_off: bool = False
     """Whether it ends on another node, on which it has no connection to one of its networks."""
     has_long_blackout: bool = False
+    """Whether clients will or may notice the blackout of its migration."""
 
     @property
     def clients_notice(self) -> bool:
@@ -138,6 +143,46 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """That of `seconds`, if a drain depends on a speed that is a guess."""
     is_repair_speed_assumed: bool = False
     """Whether `repair_seconds` is that of a real pool, whose speed of rebuilding a drive isn't known."""
+    harm: Harm = NO_HARM
+    """That of a drain. A failure has its VMs in `fates`, and here only what endangers their restart."""
+
+    @property
+    def value(self) -> VerdictValue:
+        """Return whether the cluster sustains the case. A drain has the color that its own dialog gives it."""
+        if self.verdict is not None:
+            is_at_risk = self.verdict.value is VerdictValue.YES and self.harm.risks
+            return VerdictValue.AT_A_PRICE if is_at_risk else self.verdict.value
+        if self.harm.rating is Rating.BAD or not (self.is_survived or self.refused):
+            return VerdictValue.NO
+        if self._has_price:
+            return VerdictValue.AT_A_PRICE
+        is_unknown = self.refused or self.doubt or self.harm.rating is Rating.UNKNOWN
+        return VerdictValue.UNKNOWN if is_unknown else VerdictValue.YES
+
+    @property
+    def _has_price(self) -> bool:
+        if self.case.kind is WhatIfKind.DRAIN:
+            has_trouble = any(remark_on_job(trouble, "").rating.is_trouble for trouble in self.troubles)
+            return has_trouble or self.harm.rating is Rating.WARNING
+        # As in a verdict, only a no stands if facts weren't read.
+        return not self.doubt and bool(
+            self.stays_down or self.left_behind or self.troubles or not self.has_room_for_repair
+        )
+
+    @property
+    def rating(self) -> Rating:
+        """Return its color."""
+        return self.value.rating
+
+    @property
+    def offline(self) -> tuple[VmId, ...]:
+        """Return all VMs that stay offline. A trial leaves out those that were down before, which the verdict names."""
+        offline = {fate.vm for fate in self.stays_down}
+        if self.verdict is not None:
+            for reason in self.verdict.reasons:
+                if reason.code in OF_DOWN_VMS:
+                    offline.update(reason.vms)
+        return tuple(sorted(offline))
 
     @property
     def duration_text(self) -> str:
@@ -182,8 +227,15 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def clients(self) -> int:
-        """Return the number of VMs whose clients notice the failure."""
+        """Return the number of VMs whose clients notice it."""
+        if self.case.kind is WhatIfKind.DRAIN:
+            return len(self.harm.vms)
         return sum(fate.clients_notice for fate in self.fates)
+
+    @property
+    def clients_text(self) -> str:
+        """Return that number for a table, in which it's no promise beside a known fault."""
+        return f"{self.clients} or more" if self.harm.risks else str(self.clients)
 
     @property
     def is_survived(self) -> bool:

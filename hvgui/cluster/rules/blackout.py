@@ -1,75 +1,85 @@
-"""Whether clients notice a migration. Dialogs, bands, tasks and plans all take their color from this rule."""
+"""The judge of whether clients notice a migration. All other places only word its `Harm`."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
-from hvgui.cluster.results.time_range import TimeRange
-
-LONG_BLACKOUT_SECONDS = 2.0
-"""From here on, users feel a blackout even if their connections survive. An estimate."""
-
-
-def is_long_blackout(blackout_seconds: float) -> bool:
-    """Return whether users feel a blackout, whichever kind of migration causes it."""
-    return blackout_seconds >= LONG_BLACKOUT_SECONDS
-
-
-def is_blackout_unknown(time_range: TimeRange | None, kind: TaskKind) -> bool:
-    """Return whether a forecast blackout only describes a made-up memory. Other kinds are long with any memory."""
-    return time_range is not None and time_range.is_assumed and kind is TaskKind.LIVE_MIGRATION
-
-
-def notice_verb(
-    blackout_seconds: float,
-    time_range: TimeRange | None,
-    kind: TaskKind = TaskKind.LIVE_MIGRATION,
-    *,
-    is_noticed: bool = False,
-) -> str:
-    """Return `will` or `may` for a forecast blackout that clients notice, and otherwise an empty string.
-
-    `is_noticed`: they noticed it in the simulation, if only by a lost connection.
-    """
-    if is_blackout_unknown(time_range, kind):
-        return ""  # The answer says that the memory wasn't read.
-    if not is_noticed and not is_long_blackout(blackout_seconds):
-        return "may" if _is_long_at_slow_end(blackout_seconds, time_range) else ""
-    if kind is TaskKind.LIVE_MIGRATION and _is_short_at_fast_end(blackout_seconds, time_range):
-        return "may"
-    return "will"
-
-
-def may_hide_losses(blackout_seconds: float, time_range: TimeRange | None) -> bool:
-    """Return whether the real blackout may break a connection or a video that survived the simulated one."""
-    if time_range is None:
-        return False
-    return time_range.is_assumed or _is_long_at_slow_end(blackout_seconds, time_range)
-
-
-def _is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
-    """Return whether a forecast blackout is long if the guessed speed turns out to be low."""
-    if time_range is None:
-        return False
-    _, high_seconds = time_range.stretched(blackout_seconds)
-    return is_long_blackout(high_seconds)
-
-
-def _is_short_at_fast_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
-    """Return whether a forecast blackout is short if the guessed speed turns out to be high."""
-    if time_range is None:
-        return False
-    low_seconds, _ = time_range.stretched(blackout_seconds)
-    return not is_long_blackout(low_seconds)
-
-
-def clients_notice(blackout_seconds: float, connections_lost: int, streams_stalled: int) -> bool:
-    """Return whether clients notice a migration that was forecast or has ended."""
-    return is_long_blackout(blackout_seconds) or connections_lost > 0 or streams_stalled > 0
+from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
+from hvgui.cluster.results.time_range import TimeRange, is_long_blackout
+from hvgui.cluster.rules.time_ranges import copies_stand_in, range_of_task
+from hvgui.cluster.values.units import nanoseconds
 
 
 def is_noticed(task: Task) -> bool:
-    """Return whether clients noticed a task that has ended."""
+    """Return whether clients noticed a task that has ended. Its times are facts, so they have no range."""
     result = task.result
     if result is None:
         return False
-    return clients_notice(result.blackout_seconds, result.connections_lost, result.streams_stalled)
+    return is_long_blackout(result.blackout_seconds) or result.connections_lost > 0 or result.streams_stalled > 0
+
+
+def harm_of_moves(cluster: Cluster, tasks: Iterable[Task]) -> Harm:
+    """Return what the migrations among the tasks of a forecast do to clients. Each is judged with its own range."""
+    entries = []
+    unjudged = []
+    for task in tasks:
+        if not task.kind.is_migration or task.vm not in cluster.vms:
+            continue
+        if _is_made_up(cluster, task):
+            unjudged.append(task.vm)
+        elif entry := harm_of_move(cluster, task):
+            entries.append(entry)
+    return Harm(unjudged=tuple(unjudged)).with_vms(entries)
+
+
+def harm_of_move(cluster: Cluster, task: Task) -> VmHarm | None:
+    """Return what a forecast migration does to the clients of its VM. None: nothing, or that isn't known."""
+    result = task.result
+    if result is None or _is_made_up(cluster, task):
+        return None
+    seconds = result.blackout_seconds
+    time_range = range_of_task(cluster, task)
+    kind = blackout_kind(seconds, time_range, task.kind, is_noticed=is_noticed(task))
+    if kind is None:
+        return None
+    vm = cluster.vms[task.vm]
+    loses_connections = result.connections_lost > 0
+    if time_range is not None and task.kind is not TaskKind.MOVE:
+        profile = cluster.profile
+        timeout = profile.guest_cluster_timeout_seconds if vm.clients.guest_cluster else profile.tcp_timeout_seconds
+        fast_seconds, _ = time_range.stretched(seconds)
+        loses_connections &= fast_seconds > timeout
+    began_ns = (task.ended_ns or task.asked_ns) - nanoseconds(seconds)
+    return VmHarm(
+        vm.id,
+        vm.name,
+        kind,
+        began_ns,
+        seconds,
+        is_part_of_job=True,
+        time_range=time_range,
+        loses_connections=loses_connections,
+    )
+
+
+def blackout_kind(
+    seconds: float, time_range: TimeRange | None, kind: TaskKind = TaskKind.LIVE_MIGRATION, *, is_noticed: bool = False
+) -> HarmKind | None:
+    """Return whether clients notice a blackout at both ends of its range, or only at one. None: at neither.
+
+    `is_noticed`: they noticed it in the simulation, if only by a lost connection.
+    """
+    fast_seconds, slow_seconds = (seconds, seconds) if time_range is None else time_range.stretched(seconds)
+    is_noticed = is_noticed or is_long_blackout(seconds)
+    # Only the passes of a live migration can catch up with the guest at a higher speed.
+    is_guess = time_range is not None and kind is TaskKind.LIVE_MIGRATION
+    if is_noticed and (is_long_blackout(fast_seconds) or not is_guess):
+        return HarmKind.BLACKOUT
+    return HarmKind.POSSIBLE_BLACKOUT if is_noticed or is_long_blackout(slow_seconds) else None
+
+
+def _is_made_up(cluster: Cluster, task: Task) -> bool:
+    """Return whether a blackout only describes a memory that wasn't read. Other kinds are long with any memory."""
+    return task.kind is TaskKind.LIVE_MIGRATION and copies_stand_in(cluster, task)

@@ -15,8 +15,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_migrations import PastMigration, PastMigrations
 from hvgui.cluster.records.tasks import Guess
-from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.results.time_range import TimeRange, is_long_blackout
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import islice
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import sentences_of
+from hvgui.cluster.results.harm import NO_HARM
+from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.rules.knowledge.figures import (
     stand_in_note,
 )
 from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render
@@ -23,6 +27,8 @@ from hvgui.requests.core.request import node_name, vm_name
 from hvgui.requests.failover_rules.reason_text import volumes_go_offline
 
 _MAX_NAMED_DRAINS = 4
+_MAX_RISKS = 12
+"""Known faults among the warnings. Each trial has all of its own."""
 MAX_FATES = 200
 """Maximum VMs listed per trial. The rest are counted."""
 
@@ -124,9 +130,13 @@ def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator
     """Yield sentences on drains that are incomplete or interrupt clients, and on VMs that a higher load starves."""
     drains = [outcome for outcome in outcomes if outcome.case.kind is WhatIfKind.DRAIN]
     yield from _incomplete_drains(cluster, drains)
-    interrupted = {fate.vm for drain in drains for fate in drain.fates if fate.clients_notice}
-    if interrupted:
-        yield f"A drain will interrupt the clients of {vm_names(cluster, sorted(interrupted))}."
+    harm = NO_HARM.with_vms(entry for drain in drains for entry in drain.harm.vms)
+    if harm.vms:
+        yield clients_sentences(harm, is_real=is_imported(cluster), when=" a drain")
+    # Most faults endanger several cases.
+    subjects = {risk.text: outcome.case.kind for outcome in outcomes for risk in outcome.harm.risks}
+    for text, kind in islice(subjects.items(), _MAX_RISKS):
+        yield f"{'Drains' if kind is WhatIfKind.DRAIN else 'Restarts'} are at risk. {text}"
     for outcome in outcomes:
         if outcome.case.kind is WhatIfKind.LOAD and outcome.left_behind:
             starved = vm_names(cluster, [fate.vm for fate in outcome.left_behind])
@@ -160,7 +170,7 @@ def trial_warnings(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Itera
 def trial_rows(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> list[TrialRow]:
     """Return the rows of the table of trials."""
     return [
-        TrialRow(case_title(outcome, cluster), _cells(outcome, cluster), _details(outcome, cluster))
+        TrialRow(case_title(outcome, cluster), trial_cells(outcome, cluster), _details(outcome, cluster))
         for outcome in outcomes
     ]
 
@@ -188,10 +198,11 @@ def _pair_matrix(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list
     ]
 
 
-def _cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
+def trial_cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
+    """Return its VMs, those that stay offline, the longest downtime, clients, overloaded nodes and duration."""
     if outcome.refused:
         return ("refused", "", "", "", "", "")
-    down = str(len(outcome.stays_down))
+    down = str(len(outcome.offline))
     if not outcome.has_quorum:
         down += ", no quorum"
     longest_downtime = duration = ""
@@ -200,13 +211,14 @@ def _cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
         if outcome.fates:
             longest_downtime = outcome.downtime_text(outcome.longest_down_seconds)
     overloaded = ", ".join(node_name(cluster, node) for node in outcome.overloaded)
-    return str(len(outcome.fates)), down, longest_downtime, str(outcome.clients), overloaded, duration
+    return str(len(outcome.fates)), down, longest_downtime, outcome.clients_text, overloaded, duration
 
 
 def _details(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
     lines = [outcome.refused] if outcome.refused else pool_sentences(outcome, cluster)
     if outcome.doubt:
         lines.append(f"The result isn't certain, because {outcome.doubt}.")
+    lines += (caveat.text for caveat in outcome.harm.caveats)
     sentences, left_out = fate_sentences(outcome, cluster, MAX_FATES)
     lines += sentences
     if left_out:

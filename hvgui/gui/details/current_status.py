@@ -19,8 +19,9 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import is_long_blackout
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.blackout import is_long_blackout, is_noticed
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.pool_health import present_outage

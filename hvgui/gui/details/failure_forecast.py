@@ -73,7 +73,9 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
         if verdict.reason(ReasonCode.ALREADY_DOWN):
             text = "Its other clustered VMs run again within {span}."
         why.append(tr(text, span=span))
-    return FailureText(stated.rating, stated.title, " ".join(filter(None, why)), gist=f"{stated.title}.")
+    return FailureText(
+        stated.rating, stated.title, " ".join(filter(None, why)), outcome.harm.caveats, f"{stated.title}."
+    )
 
 
 def _without_condition(cluster: Cluster, verdict: FailureVerdict, sentence: str) -> str:
@@ -136,7 +138,7 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         title = tr("{restart}, but {harm}", restart=title, harm=harm)
     gist = _gist_of_restart(verdict, node, target, is_in_doubt=bool(doubt), is_cut_off=fate.is_cut_off)
     why = " ".join(filter(None, why_parts))
-    return FailureText(verdict.rating, title, why, _low_on_memory(fate.node, outcome), gist)
+    return FailureText(verdict.rating, title, why, outcome.harm.caveats + _low_on_memory(fate.node, outcome), gist)
 
 
 def _gist_of_restart(verdict: FailureVerdict, node: str, target: str, *, is_in_doubt: bool, is_cut_off: bool) -> str:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, Remark, as_sentence, brief_of
+from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, Remark, brief_of
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.jobs.draft import Draft
@@ -75,13 +75,6 @@ def progress_answer(job: Job[Any], before_task: str, figures: Iterable[Figure]) 
     if part.task is not None and part.task.message and len(job.parts) == 1 and part.phase.is_active:
         headline = part.task.message
     return Brief(headline, Rating.IN_PROGRESS, figures=tuple(figures))
-
-
-def without_contradiction(answer: Brief, promise: str) -> Brief:
-    """Return the answer without the `promise` that the job is possible, if a warning of its request leads."""
-    if not answer.code:
-        return answer
-    return replace(answer, outcome=answer.outcome.removeprefix(as_sentence(promise)).lstrip())
 
 
 def with_reasons(answer: Brief, reasons: Iterable[str]) -> Brief:

@@ -59,6 +59,9 @@ class RequestJob(Job[Draft]):
 
     # What each kind adds
 
+    promise_code = ""
+    """`PROMISE` if a warning of the request contradicts the headline."""
+
     def promise(self, time: str) -> str:
         """Return the headline of the draft. `time` is `about 8 s` or a range, and empty if it takes no time."""
         raise NotImplementedError
@@ -205,7 +208,8 @@ class RequestJob(Job[Draft]):
 
     def promising(self, time: str, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
         """Return the answer for a draft that can be sent. If a remark leads, the promise moves to the gray line."""
-        answer = brief_of(self.promise(time), self.promise_rating, remarks, details, self.figures())
+        promise = Brief(self.promise(time), self.promise_rating, code=self.promise_code, figures=tuple(self.figures()))
+        answer = extended(promise, remarks, details)
         answer = replace(answer, outcome=" ".join(filter(None, (answer.outcome, *self.notes()))))
         return with_reasons(answer, self.reasons())
 

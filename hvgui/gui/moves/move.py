@@ -10,7 +10,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.blackout import is_noticed, notice_verb
+from hvgui.cluster.rules.blackout import blackout_kind, harm_of_move, is_noticed
 from hvgui.cluster.rules.time_ranges import planned_range, range_of_task
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
@@ -68,10 +68,11 @@ class MoveCourse(msgspec.Struct, frozen=True):
             return planned_range(cluster, self.seconds)
         return range_of_task(cluster, self.task)
 
-    def notice_verb(self, cluster: Cluster) -> str:
-        """Return whether clients `will` or `may` notice a forecast course. Empty: they won't."""
-        blackout_seconds = self.blackout_seconds or 0.0
-        return notice_verb(blackout_seconds, self.time_range(cluster), self.kind, is_noticed=self.is_noticed)
+    def will_be_noticed(self, cluster: Cluster) -> bool:
+        """Return whether clients will or may notice a forecast course."""
+        if self.task is not None:
+            return bool(harm_of_move(cluster, self.task))
+        return bool(blackout_kind(self.blackout_seconds or 0.0, self.time_range(cluster)))
 
     def delayed(self, delay_ns: int) -> MoveCourse:
         """Return the same course, later."""

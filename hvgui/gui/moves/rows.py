@@ -121,9 +121,9 @@ def _as_expected(row: MoveRow, course: MoveCourse, cluster: Cluster) -> MoveRow:
         return row._replace(status=tr("Will fail"), rating=Rating.BAD, note=course.failure)
     time_range = course.time_range(cluster)
     blackout = blackout_text(course.blackout_seconds or 0.0, time_range, is_real=is_imported(cluster))
+    course = replace(course, is_noticed=course.will_be_noticed(cluster))
     if time_range is None:
         return _with_figures(row, course, format_seconds(course.seconds), blackout, cluster)
-    course = replace(course, is_noticed=bool(course.notice_verb(cluster)))
     row = _with_figures(row, course, time_range.text, blackout, cluster)
     if course.is_noticed:
         return row

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from typing import Any
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.results.brief import Brief, Figure, Remark, extended
-from hvgui.cluster.results.harm_answer import few_names, under_headline
+from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, extended
+from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
+from hvgui.cluster.results.harm_answer import clients_brief, few_names, longest_blackout_text, under_headline
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.jobs.figures import time_left
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.style.translate import counted, tr
@@ -27,14 +27,20 @@ def time_left_figures(seconds: float) -> tuple[Figure, ...]:
     return (time_left(seconds),) if seconds > 0 else ()
 
 
-def with_moves(
-    brief: Brief, moves: Sequence[VmMove], cluster: Cluster, phase: JobPhase, *, knows_clients: bool = True
-) -> Brief:
+def with_moves(brief: Brief, moves: Sequence[VmMove], job: Job[Any]) -> Brief:
     """Return the answer with the figures of its migrations. Blackouts that clients notice lead, unless worse does."""
-    past = _longest_first([move for move in moves if move.has_arrived and _was_noticed(move)])
-    coming = _longest_first([move for move in moves if move.is_ahead and _will_be_noticed(move, cluster)])
-    headlines = [*_coming_blackouts(coming, cluster, knows_clients), *_past_blackouts(past, knows_clients)]
-    figures = (_progress_figure(moves, phase), _notice_figure([*past, *coming], knows_clients))
+    knows_clients = job.backend.is_simulated
+    harm = job.harm() or job.forecast_harm() or NO_HARM
+    ahead = {move.vm for move in moves if move.is_ahead}
+    coming = harm.with_vms(entry for entry in harm.vms if entry.kind.is_blackout and entry.vm in ahead)
+    past = NO_HARM.with_vms(_past_harm(moves))
+    headlines = _coming_blackouts(coming, knows_clients, is_real=is_imported(job.cluster))
+    headlines += _past_blackouts(past, knows_clients)
+    noticed = {entry.vm for entry in past.vms}
+    noticed.update(entry.vm for entry in harm.vms if entry.vm in ahead or not entry.kind.is_blackout)
+    # Beside a fault or an unknown, a zero only speaks of the simulated blackouts.
+    is_promised = bool(noticed) or brief.code in ("", PROMISE)
+    figures = (_progress_figure(moves, job.phase), _notice_figure(len(noticed), knows_clients and is_promised))
     brief = replace(brief, figures=(*brief.figures, *figures))
     if headlines and brief.rating is not Rating.BAD:
         brief = under_headline(brief, headlines.pop(0))
@@ -52,8 +58,7 @@ def _progress_figure(moves: Sequence[VmMove], phase: JobPhase) -> Figure:
     return Figure(tr("{moved} of {count}", moved=f"{moved:,}", count=f"{due:,}"), tr("moved"))
 
 
-def _notice_figure(noticed: Sequence[VmMove], knows_clients: bool) -> Figure:
-    count = len({move.vm for move in noticed})
+def _notice_figure(count: int, knows_clients: bool) -> Figure:
     label = tr("interrupted")
     if not knows_clients:
         label = counted(count, "long blackout", "long blackouts")
@@ -65,45 +70,24 @@ def _failures(moves: Sequence[VmMove]) -> list[Remark]:
     return [Remark(Rating.BAD, f"{task.message.removesuffix('.')}.") for task in failed[:_MAX_FAILURES]]
 
 
-def _past_blackouts(noticed: Sequence[VmMove], knows_clients: bool) -> list[Brief]:
-    if not noticed:
+def _past_harm(moves: Sequence[VmMove]) -> Iterator[VmHarm]:
+    for move in moves:
+        if move.has_arrived and (course := move.course) and course.is_noticed:
+            yield VmHarm(move.vm, move.name, HarmKind.BLACKOUT, course.end_ns, course.blackout_seconds or 0.0)
+
+
+def _past_blackouts(harm: Harm, knows_clients: bool) -> list[Brief]:
+    if not harm.vms:
         return []
     words = "Clients of {vms} noticed" if knows_clients else "{vms} had a long blackout"
-    longest = tr("The longest blackout was {blackout}.", blackout=format_seconds(_blackout_seconds(noticed[0])))
-    return [Brief(tr(words, vms=_names(noticed)), Rating.WARNING, outcome=longest)]
+    longest = tr("The longest blackout was {blackout}.", blackout=longest_blackout_text(harm, is_real=False))
+    return [Brief(tr(words, vms=few_names([entry.name for entry in harm.vms])), Rating.WARNING, outcome=longest)]
 
 
-def _coming_blackouts(noticed: Sequence[VmMove], cluster: Cluster, knows_clients: bool) -> list[Brief]:
-    if not noticed or noticed[0].expected is None:
+def _coming_blackouts(harm: Harm, knows_clients: bool, *, is_real: bool) -> list[Brief]:
+    if not harm.vms:
         return []
-    worst = noticed[0].expected
-    verb = worst.notice_verb(cluster)
-    words = "Clients of {vms} {verb} notice"
-    if verb == "will" and not knows_clients:
-        words = "{vms} will have a long blackout"
-    blackout = blackout_text(worst.blackout_seconds or 0.0, worst.time_range(cluster), is_real=is_imported(cluster))
-    longest = tr("The longest blackout is {blackout}.", blackout=blackout)
-    return [Brief(tr(words, vms=_names(noticed), verb=verb), Rating.WARNING, outcome=longest)]
-
-
-def _was_noticed(move: VmMove) -> bool:
-    course = move.course
-    return course is not None and course.is_noticed
-
-
-def _will_be_noticed(move: VmMove, cluster: Cluster) -> bool:
-    return move.expected is not None and bool(move.expected.notice_verb(cluster))
-
-
-def _longest_first(moves: list[VmMove]) -> list[VmMove]:
-    return sorted(moves, key=_blackout_seconds, reverse=True)
-
-
-def _blackout_seconds(move: VmMove) -> float:
-    if move.course is None:
-        return 0.0
-    return move.course.blackout_seconds or 0.0
-
-
-def _names(moves: Sequence[VmMove]) -> str:
-    return few_names(list({move.vm: move.name for move in moves}.values()))
+    noticed = clients_brief(harm, is_real=is_real, knows_clients=knows_clients, names_vms=True)
+    longest = tr("The longest blackout is {blackout}.", blackout=longest_blackout_text(harm, is_real=is_real))
+    lesser = (Brief(remark.text) for remark in noticed.remarks)
+    return [Brief(noticed.sentence, noticed.rating, outcome=longest), *lesser]

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.results.time_range import duration_text
+from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
@@ -19,6 +20,7 @@ from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.forecasts.deadlines import deadline_check
+from hvgui.lab.forecasts.finding_remarks import caveats_of, with_caveats
 from hvgui.lab.forecasts.forecast_text import forecast_brief
 from hvgui.lab.forecasts.guessed_times import doubt_of, model_span, with_time_range
 from hvgui.lab.messages.frames import Forecast
@@ -84,10 +86,23 @@ def forecast_together(
         world.cluster, tracker, len(requests), in_seconds(fork.now_ns - world.now_ns), world.now_ns
     )
     worsening = consequences(world.cluster, fork, tracker.ended, failures=is_whole)
-    draft = replace(draft, brief=forecast_brief(draft.message, draft, worsening))
+    harm = replace(
+        harm_of_moves(world.cluster, tracker.ended),
+        fails=draft.result == "failed",
+        is_complete=not tracker.unfinished,
+        caveats=caveats_of(dict.fromkeys(problems)),
+    )
+    draft = replace(draft, harm=harm)
+    brief = with_caveats(forecast_brief(draft.message, draft, worsening), harm)
     message = " ".join(filter(None, (draft.message, doubt_of(draft.time_range), worsening.warning)))
-    draft = replace(draft, message=message, consequences=worsening)
-    return replace(draft, problems=tuple(dict.fromkeys(problems)), seconds_of_work=clock() - began)
+    return replace(
+        draft,
+        message=message,
+        brief=brief,
+        consequences=worsening,
+        problems=tuple(dict.fromkeys(problems)),
+        seconds_of_work=clock() - began,
+    )
 
 
 def _combined_forecast(

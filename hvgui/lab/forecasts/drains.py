@@ -26,11 +26,13 @@ from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.aftermath import aftermath_of, why_these_nodes
 from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
-from hvgui.lab.forecasts.finding_remarks import critical_warnings, unknown_remarks, with_warnings
+from hvgui.lab.forecasts.finding_remarks import with_caveats
 from hvgui.lab.forecasts.forecast_text import RATINGS
 from hvgui.lab.forecasts.guessed_times import doubt_of, model_span, with_time_range
+from hvgui.lab.forecasts.harm_watch import HarmWatch
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.checks.drain_checks import stay_lines, still_there, why_it_stays
+from hvgui.requests.core.problems import is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
@@ -75,22 +77,30 @@ def forecast_drain(
     horizon_ns = world.now_ns + nanoseconds(HORIZON_SECONDS)
     run.advance_to(fork, horizon_ns, recorder, lambda: is_late() or nodes.isdisjoint(fork.drains))
 
-    results = (_operation_result(fork, outcome.operation) for outcome in outcomes)
+    results = (operation_result(fork, outcome.operation) for outcome in outcomes)
     moves = tuple(task for task in recorder.tasks if task.source in nodes and task.source != task.target)
     seconds = in_seconds(fork.now_ns - world.now_ns)
+    result = next((result for result in results if result != "succeeded"), "succeeded")
+    problems = tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems))
+    harm = HarmWatch(world, drains).harm_of_drain(fork, recorder, problems, result)
+    leaving = {vm for node in nodes for vm in world.cluster.vms_on(node)}
+    uncertainties = drain_uncertainties(world.cluster, leaving)[:1]
+    if not any(map(is_unknown, problems)):
+        harm = replace(harm, caveats=(*harm.caveats, *(Remark(Rating.UNKNOWN, text) for text in uncertainties)))
     draft = Forecast(
-        next((result for result in results if result != "succeeded"), "succeeded"),
+        result,
         "",
-        tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
+        problems,
+        harm=harm,
         duration_seconds=model_span(seconds),
         tasks=moves,
         consequences=consequences(world.cluster, fork, moves),
         is_of_cluster=True,
         aftermath=aftermath_of(world.cluster, fork),
     )
-    if draft.result != "unfinished":
+    if result != "unfinished":
         draft = with_time_range(draft, time_range_of(world.cluster, moves, seconds))
-    message, brief = _message_and_brief(draft, world, fork, drains, recorder.events)
+    message, brief = _message_and_brief(draft, world, fork, drains, recorder.events, uncertainties)
     on_end(fork, recorder)
     return replace(draft, message=message, brief=brief, seconds_of_work=clock() - began_seconds)
 
@@ -102,15 +112,18 @@ def drain_uncertainties(cluster: Cluster, vms: Collection[VmId] | None = None) -
 
 
 def _message_and_brief(
-    draft: Forecast, world: World, fork: World, drains: Sequence[Drain], events: Sequence[Event]
+    draft: Forecast,
+    world: World,
+    fork: World,
+    drains: Sequence[Drain],
+    events: Sequence[Event],
+    uncertainties: Sequence[str],
 ) -> tuple[str, Brief]:
     """Return a drain's forecast in words: as running text, and as the brief that dialogs show."""
     before = world.cluster
     text = _result_text(draft.result, in_seconds(fork.now_ns - world.now_ns), draft.tasks, draft.time_range)
     left_behind = [sentence for drain in drains for sentence in _left_behind(fork, drain, events)]
     drives_text = _drives_text(before, fork.cluster)
-    leaving = {vm for drain in drains for vm in before.vms_on(drain.node)}
-    uncertainties = drain_uncertainties(before, leaving)[:1]
     sentences = (
         text,
         doubt_of(draft.time_range),
@@ -131,13 +144,12 @@ def _message_and_brief(
         remarks.append(Remark(Rating.IN_PROGRESS, drives_text))
     if together := _controllers_text(fork.cluster, draft.tasks):
         remarks.append(Remark(Rating.IN_PROGRESS, together))
-    remarks += unknown_remarks(draft.problems) or (Remark(Rating.UNKNOWN, sentence) for sentence in uncertainties)
 
     basis = rests_on(draft.consequences)
     if estimate := unmeasured_speed_text(before, draft.tasks):
         basis = Detail(basis.link, (estimate, *basis.lines))
     details = (why_these_nodes(draft.consequences), basis)
-    brief = with_warnings(brief_of(text, rating, remarks, details), critical_warnings(before, drains))
+    brief = with_caveats(brief_of(text, rating, remarks, details), draft.harm)
     return " ".join(filter(None, sentences)), brief
 
 
@@ -166,7 +178,8 @@ def _drives_text(before: Cluster, after: Cluster) -> str:
     return f"The node's drives {verb} out of the pool until you resume it, and no other node can be drained."
 
 
-def _operation_result(fork: World, operation_id: TaskId | None) -> str:
+def operation_result(fork: World, operation_id: TaskId | None) -> str:
+    """Return how a drain has ended, in the terms of `Forecast.result`."""
     operation = fork.cluster.operations.found(operation_id) if operation_id is not None else None
     if operation is not None and operation.state.has_ended:
         return operation.state.value

@@ -1,8 +1,8 @@
-"""The findings of Health that a forecast has to tell, because the simulation runs as if they weren't there."""
+"""The warnings and findings that a forecast has to tell, because the simulation runs as if they weren't there."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from itertools import takewhile
 
 from msgspec.structs import replace
@@ -11,13 +11,31 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Remark, extended
+from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.core.problems import Problem, is_unknown
+from hvgui.requests.core.problems import (
+    BLIND_SPOT,
+    FILLS_VOLUME,
+    MAXIMUM_ABOVE_NODE,
+    Problem,
+    Severity,
+    leaves_answer_gray,
+)
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.join import endangering, warnings_of
+
+_NOTES_ON_MANY_MOVES = (
+    "saved-by-drain",
+    "vms-move",
+    "hosts-overridden",
+    "faster-network",
+    "dynamic-mac",
+    "no-time-sync",
+)
+"""These don't put the moves at risk: they are about speed or a later start, or explain harm that the forecast rates."""
 
 
 def restart_warnings(before: Cluster, tasks: Iterable[Task]) -> list[Problem]:
@@ -32,13 +50,6 @@ def restart_warnings(before: Cluster, tasks: Iterable[Task]) -> list[Problem]:
         if arriving := [vm for vm in vms if vm.owner != target]:
             effects.append(Effect(RequestAction.MOVE_TO, arriving, (target,)))
     return [warning.problem for warning in warnings_of(endangering(before, effects))]
-
-
-def critical_warnings(cluster: Cluster, requests: Iterable[Request]) -> list[Problem]:
-    """Return those warnings of the requests that stand for critical findings."""
-    effects = [effect for request in requests for effect in request.effects(cluster)]
-    warnings = warnings_of(endangering(cluster, effects))
-    return [problem for problem, (worst, *_) in warnings if worst.severity is HealthSeverity.CRITICAL]
 
 
 def finding_warnings(cluster: Cluster, requests: Iterable[Request]) -> list[Problem]:
@@ -60,17 +71,35 @@ def risks_of_vms(cluster: Cluster, requests: Iterable[Request]) -> dict[VmId, st
     return risks
 
 
-def with_warnings(brief: Brief, warnings: Iterable[Problem]) -> Brief:
-    """Return the answer with these warnings before its other remarks. It's then neither green nor gray."""
-    remarks = [Remark(Rating.WARNING, str(problem), problem.code) for problem in warnings]
-    if not remarks:
-        return brief
-    with_them = extended(replace(brief, remarks=()), remarks)
+def with_caveats(brief: Brief, harm: Harm) -> Brief:
+    """Return the answer with the caveats before its other remarks. It's then no better than they are."""
+    with_them = extended(replace(brief, remarks=()), harm.caveats)
     # The other remarks don't decide the color, which may be that of a verdict.
     all_remarks = sorted((*with_them.remarks, *brief.remarks), key=lambda remark: -remark.rating.rank)
     return replace(with_them, remarks=tuple(all_remarks))
 
 
-def unknown_remarks(problems: Iterable[Problem]) -> list[Remark]:
-    """Return the warnings that a deciding fact isn't known. They turn a green answer gray."""
-    return [Remark(Rating.UNKNOWN, str(problem), problem.code) for problem in problems if is_unknown(problem)]
+def caveats_of(problems: Iterable[Problem], notes: Collection[str] = ()) -> tuple[Remark, ...]:
+    """Return the problems of a check with their colors. Any warning is a risk, unless its code is among the `notes`."""
+    return tuple(
+        Remark(_rating_of(problem, notes), str(problem), problem.code)
+        for problem in problems
+        if problem.cause != BLIND_SPOT
+    )
+
+
+def caveats_of_many_moves(problems: Iterable[Problem], *, stops_nodes: bool = False) -> tuple[Remark, ...]:
+    """Return the problems of a job that moves many VMs. Its forecast names those that stay, with the same reasons."""
+    # VMs that aren't clustered keep running on a paused node.
+    notes = _NOTES_ON_MANY_MOVES if stops_nodes else (*_NOTES_ON_MANY_MOVES, "not-clustered")
+    return caveats_of((problem for problem in problems if problem.code != "cannot-leave"), notes)
+
+
+def _rating_of(problem: Problem, notes: Collection[str]) -> Rating:
+    if problem.severity is Severity.BLOCKER or problem.cause == FILLS_VOLUME:
+        return Rating.BAD
+    if leaves_answer_gray(problem):
+        return Rating.UNKNOWN
+    if problem.code == MAXIMUM_ABOVE_NODE or problem.code in notes:
+        return Rating.IN_PROGRESS
+    return Rating.WARNING

@@ -6,18 +6,18 @@ import re
 from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import Guess
+from hvgui.cluster.records.tasks import Guess, TaskKind
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, brief_of, forecast_remarks, rests_on
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.harm_answer import clients_brief
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import is_blackout_unknown, is_noticed
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.lab.forecasts.cluster_wide import affects_whole_cluster
-from hvgui.lab.forecasts.finding_remarks import unknown_remarks
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import Forecast, Span
 from hvgui.requests.core.problems import blockers
@@ -50,20 +50,14 @@ def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) ->
 
 
 def forecast_brief(text: str, forecast: Forecast, worsening: Assessment) -> Brief:
-    """Return a forecast's text with the problems that the request causes.
-
-    It's only good if nothing is lost, and if nothing that the request needs is merely assumed.
-    """
+    """Return a forecast's text with the problems that the request causes, but without its caveats."""
     rating = RATINGS[forecast.result]
     interrupts = forecast.snapshots is not None and forecast.snapshots.interrupts
-    has_losses = forecast.stay_offline or forecast.connections_lost or forecast.streams_stalled
-    has_long_blackout = any(task.kind.is_migration and is_noticed(task) for task in forecast.tasks)
-    if forecast.tasks and all(is_blackout_unknown(forecast.time_range, task.kind) for task in forecast.tasks):
-        has_losses, has_long_blackout = forecast.stay_offline, False
-    if rating is Rating.GOOD and (has_losses or has_long_blackout or interrupts):
-        rating = Rating.WARNING
-    doubts = unknown_remarks(forecast.problems)
-    return brief_of(text, rating, (*forecast_remarks(worsening), *doubts), (rests_on(worsening),))
+    if forecast.stay_offline or forecast.harm.vms or interrupts:
+        rating = worst_rating(rating, Rating.WARNING)
+    elif forecast.harm.unjudged:
+        rating = worst_rating(rating, Rating.UNKNOWN)
+    return brief_of(text, rating, forecast_remarks(worsening), (rests_on(worsening),))
 
 
 def will_fail(message: str) -> str:
@@ -105,7 +99,8 @@ def _duration_text(cluster: Cluster, forecast: Forecast) -> str:
         # Passes and losses would only describe the stand-in.
         return f"Will take {time_text}, with a blackout of {pause}."
     if not forecast.converges:
-        verb = "May not" if _is_link_unread(forecast) else "Won't"
+        is_link_unread = forecast.time_range is not None and forecast.time_range.guess is Guess.LINK_SPEED
+        verb = "May not" if is_link_unread else "Won't"
         return (
             f"{verb} converge: {_passes_text(forecast.passes)}, then a blackout of {pause}. Will take "
             f"{time_text}.{_clients_text(cluster, forecast)}"
@@ -125,23 +120,29 @@ def _blackout_text(cluster: Cluster, forecast: Forecast, blackout: Span) -> str:
 
 
 def _clients_text(cluster: Cluster, forecast: Forecast) -> str:
-    text = ""
-    if forecast.streams_stalled:
-        text += f" The video stream will stall for about {format_seconds(forecast.stall_seconds)}."
-    vms = [task.vm for task in forecast.tasks] or None
-    if forecast.connections_lost and _is_link_unread(forecast):
-        text += " Clients may lose their connections."
-    elif forecast.connections_lost and not counts_clients(cluster, vms):
-        text += " Clients will lose their connections."
-    elif forecast.connections_lost == 1:
-        text += " 1 connection will be lost."
-    elif forecast.connections_lost:
-        text += f" {forecast.connections_lost} connections will be lost."
-    return text
+    if not forecast.harm.vms:
+        return ""
+    is_counted = counts_clients(cluster, (forecast.harm.vms[0].vm,))
+    losses = coming_losses(forecast, TaskKind.LIVE_MIGRATION, is_counted=is_counted)
+    return f" {' '.join(losses) or clients_brief(forecast.harm, is_real=is_imported(cluster)).summary}"
 
 
-def _is_link_unread(forecast: Forecast) -> bool:
-    return forecast.time_range is not None and forecast.time_range.guess is Guess.LINK_SPEED
+def coming_losses(forecast: Forecast, kind: TaskKind, *, is_counted: bool) -> list[str]:
+    """Return the sentences on what clients lose in the migration of one VM."""
+    if not forecast.harm.vms or (forecast.time_range is not None and forecast.time_range.is_assumed):
+        return []  # They would only describe the stand-in.
+    losses = []
+    count = forecast.connections_lost
+    is_certain = forecast.harm.vms[0].loses_connections
+    if is_certain and is_counted:
+        losses.append(f"{count:,} {plural(count, 'connection', 'connections')} will be lost.")
+    elif count:
+        losses.append(f"Clients {'will' if is_certain else 'may'} lose their connections.")
+    if forecast.streams_stalled and kind is TaskKind.MOVE:
+        losses.append("The video will stop.")
+    elif forecast.streams_stalled:
+        losses.append(f"The video will stall for {format_seconds(forecast.stall_seconds)}.")
+    return losses
 
 
 def _passes_text(passes: Span) -> str:

@@ -4,21 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 
+from msgspec.structs import replace
+
 from hvgui.cluster.records.events import Event, EventReason
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.harm import SECONDS_AFTER_JOB, Harm, HarmKind, VmHarm
-from hvgui.cluster.rules.blackout import is_noticed, notice_verb
+from hvgui.cluster.rules.blackout import harm_of_move
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.time_ranges import range_of_task
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.failures.rest import is_reacting, run_to_rest
 from hvgui.lab.failures.trial import is_down
+from hvgui.lab.forecasts.finding_remarks import caveats_of_many_moves
 from hvgui.lab.incidents.event_codes import ORDERLY_STOPS, RUNS_AGAIN
 from hvgui.requests.checks.storage_checks import full_place
+from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.shutdown import ShutDownCluster
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, SaveVm, ShutDownVm, TurnOffVm
@@ -76,6 +79,12 @@ class HarmWatch:
         entries += self._lasting(world, events)
         stops_cluster = self._had_quorum and not self._stops_all and not quorum_status(world.cluster).active
         return Harm(asked_ns=self._asked_ns, stops_cluster=stops_cluster, is_complete=is_complete).with_vms(entries)
+
+    def harm_of_drain(self, world: World, so_far: Recorder, problems: Iterable[Problem], result: str) -> Harm:
+        """Return the harm of a drain up to now, with the `problems` of its check. `result`: as in a `Forecast`."""
+        harm = self.harm(world, so_far, None, lambda: True)
+        caveats = caveats_of_many_moves(problems)
+        return replace(harm, fails=result == "failed", is_complete=result != "unfinished", caveats=caveats)
 
     def _was_asked_for(self, vm: VmId | None) -> bool:
         return self._stops_all or vm in self._asked_to_stop
@@ -157,12 +166,8 @@ class HarmWatch:
             if task.kind is TaskKind.MEMORY_RESTART:
                 seconds = in_seconds(ended_ns - task.asked_ns)
                 yield VmHarm(task.vm, name, HarmKind.STOP, task.asked_ns, seconds, is_part_of_job=is_own)
-            elif task.kind.is_migration and task.result is not None:
-                seconds = task.result.blackout_seconds
-                verb = notice_verb(seconds, range_of_task(cluster, task), task.kind, is_noticed=is_noticed(task))
-                if verb:
-                    kind = HarmKind.BLACKOUT if verb == "will" else HarmKind.POSSIBLE_BLACKOUT
-                    yield VmHarm(task.vm, name, kind, ended_ns - nanoseconds(seconds), seconds, is_part_of_job=is_own)
+            elif task.kind.is_migration and (entry := harm_of_move(cluster, task)):
+                yield replace(entry, is_part_of_job=is_own)
 
 
 def _stopping_on_request(world: World) -> Iterator[VmId]:

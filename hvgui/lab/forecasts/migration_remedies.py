@@ -52,8 +52,6 @@ class MigrationRemedy(Fix):
     """When to migrate instead of now."""
     blackout_seconds: float
     """The longest blackout with the remedy."""
-    is_noticed: bool
-    """Whether clients still notice the migration."""
 
 
 @dataclass(frozen=True)
@@ -111,7 +109,6 @@ def _as_remedy(alternative: _Alternative, harm: _Harm, original: Migrations) -> 
         circumstance=alternative.circumstance,
         start_ns=alternative.start_ns,
         blackout_seconds=harm.blackout_seconds,
-        is_noticed=harm.noticed_count > 0,
     )
 
 

@@ -10,18 +10,24 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment
-from hvgui.cluster.results.brief import Brief, extended
+from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.lab.forecasts.cluster_wide import (
     ClusterForecast,
 )
-from hvgui.lab.forecasts.finding_remarks import critical_warnings, restart_warnings, unknown_remarks, with_warnings
+from hvgui.lab.forecasts.finding_remarks import (
+    caveats_of,
+    caveats_of_many_moves,
+    restart_warnings,
+    with_caveats,
+)
 from hvgui.lab.forecasts.forecast_text import describe_forecast, forecast_brief
 from hvgui.lab.forecasts.growth import outgrows_pool
 from hvgui.lab.forecasts.guessed_times import MODEL_SHARE, doubt_of, real_blackout, with_time_range
 from hvgui.lab.messages.frames import Aftermath, Forecast, MemoryCourse, SnapshotForecast, Span
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.shutdown import ShutDownNode
 
@@ -73,33 +79,44 @@ def summarize_runs(
         draft = _forecast_without_task(first)
     else:
         draft = _forecast_of_tasks(cluster, tasks, first)
-    draft = msgspec.structs.replace(
-        draft, memory=first.memory, snapshots=snapshots, looked_ahead_seconds=first.followed_seconds
+    draft = replace(draft, memory=first.memory, snapshots=snapshots, looked_ahead_seconds=first.followed_seconds)
+    warnings = restart_warnings(cluster, first.ended)
+    problems = tuple(dict.fromkeys((*warnings, *draft.problems)))
+    harm = draft.harm if first.course is None else harm_of_moves(cluster, first.ended)
+    harm = replace(
+        harm,
+        fails=draft.result in ("failed", "refused"),
+        is_complete=draft.result != "unfinished" and first.brief is None,
+        caveats=_caveats(request, first, warnings),
     )
+    draft = replace(draft, harm=harm)
     # The sentence on a failure names the VMs that stay offline itself.
     other_consequences = first.consequences
     if draft.stay_offline:
         other_consequences = other_consequences.without(Aspect.UNAVAILABLE)
     text = growth_text or describe_forecast(cluster, request, draft)
     brief = first.brief or forecast_brief(text, draft, other_consequences)
-    if brief.rating is Rating.GOOD and (unknowns := unknown_remarks(draft.problems)):
-        brief = extended(brief, unknowns)
     if growth_text and brief.rating is Rating.GOOD and outgrows_pool(cluster, request):
         brief = replace(brief, rating=Rating.WARNING)
-    warnings = restart_warnings(cluster, first.ended)
-    problems = tuple(dict.fromkeys((*warnings, *draft.problems)))
-    if isinstance(request, ShutDownNode) and first.accepted:
-        warnings += critical_warnings(cluster, (request,))
-    brief = with_warnings(brief, warnings)
     return replace(
         draft,
         problems=problems,
         message=" ".join(filter(None, (text, doubt_of(draft.time_range), other_consequences.warning))),
         seconds_of_work=seconds_of_work,
         consequences=first.consequences,
-        brief=brief,
+        brief=with_caveats(brief, harm),
         aftermath=first.aftermath,
     )
+
+
+def _caveats(request: Request, first: ForecastRun, on_restarts: Sequence[Problem]) -> tuple[Remark, ...]:
+    problems = first.problems if first.accepted else ()
+    if isinstance(request, ShutDownNode):
+        return caveats_of_many_moves((*on_restarts, *problems), stops_nodes=True)
+    if first.course is not None:
+        # The other warnings of a failure, or of work on the whole cluster, announce what its forecast tells.
+        problems = tuple(filter(is_unknown, problems))
+    return caveats_of((*on_restarts, *problems))
 
 
 def _forecast_without_task(first: ForecastRun) -> Forecast:
@@ -145,13 +162,17 @@ def _forecast_of_tasks(cluster: Cluster, tasks: Sequence[Task], first: ForecastR
     vm = cluster.vms.get(task.vm)
     connections = vm.clients.connections if vm is not None else 0
     lost = max(result.connections_lost for result in results)
-    return msgspec.structs.replace(
+    stalled = max(result.streams_stalled for result in results)
+    # Near the limit of convergence, only some runs have losses.
+    worst = replace(task, result=replace(task.result, connections_lost=lost, streams_stalled=stalled))
+    return replace(
         draft,
+        harm=harm_of_moves(cluster, (worst,)),
         passes=_span([result.passes for result in results]),
         blackout_seconds=real_blackout(cluster, task, blackout, time_range),
         sent_bytes=_widened(_span([result.sent_bytes for result in results]), MODEL_SHARE),
         converges=task.kind is not TaskKind.LIVE_MIGRATION or task.result.converged,
-        streams_stalled=max(result.streams_stalled for result in results),
+        streams_stalled=stalled,
         stall_seconds=max(result.stall_seconds for result in results),
         connections_lost=lost,
         connections_kept=connections - lost,

@@ -13,8 +13,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import PATH_STATES, FactGap, Question, Topic
 from hvgui.cluster.results.brief import sentences_of
+from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.results.maintenance_plan import FindingKind
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.verdict import (
     OF_RULE_ALONE,
@@ -23,7 +24,6 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.fault_domains import places
-from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     CPU_USAGE,
@@ -61,7 +61,6 @@ _NIGHT_ANSWERS = {
     FindingKind.NO_QUORUM: "Quorum is lost",
     FindingKind.TOO_LONG: "It exceeds the window",
     FindingKind.RULE: "A rule is broken",
-    FindingKind.LONG_BLACKOUT: "Clients notice a blackout",
     FindingKind.NODE_STAYS_DOWN: "Each node must come back",
     FindingKind.OTHER_NODE_FAILS: "No other node may fail",
     FindingKind.NOTE: "Fix the faults first",
@@ -82,8 +81,12 @@ _NIGHT_SPOILING_KINDS = (
 
 def cards_of(evidence: HealthEvidence) -> tuple[HealthCard, ...]:
     """Return the four cards."""
-    night = _unknown_if_facts_lack(evidence.cluster, _night_card(evidence), evidence.verdicts.doubts_on_drains())
-    return _node_card(evidence), _storage_card(evidence), night, growth_card(evidence)
+    night = _night_card(evidence)
+    doubted = _unknown_if_facts_lack(evidence.cluster, night, evidence.verdicts.doubts_on_drains())
+    if night.rating is Rating.WARNING:
+        # As in Plan maintenance, known harm comes before what isn't known.
+        doubted = replace(night, detail=doubted.detail)
+    return _node_card(evidence), _storage_card(evidence), doubted, growth_card(evidence)
 
 
 def _unknown_if_facts_lack(cluster: Cluster, card: HealthCard, gaps: Sequence[FactGap]) -> HealthCard:
@@ -99,6 +102,7 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     if not verdicts:
         return HealthCard("node", _NODE_QUESTION, overall.rating, overall.answer)
     (node,) = overall.worst.nodes
+    endangered = [crash.case for crash in evidence.crashes.values() if crash.harm.risks]
     rating = overall.rating
     detail = f"{overall.harmless:,} of {count_of(overall.judged, 'node')} can fail safely"
     if overall.value is VerdictValue.YES:
@@ -111,6 +115,10 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
             detail = "The failures are being simulated"
         elif reason.code is ReasonCode.UNSETTLED:
             detail = "VMs are waiting for a node"
+    elif overall.value is VerdictValue.YES and endangered:
+        return HealthCard(
+            "node", _NODE_QUESTION, Rating.WARNING, "A VM may not restart", "Fix the faults first", endangered[0]
+        )
     elif overall.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
@@ -211,6 +219,11 @@ def _night_card(evidence: HealthEvidence) -> HealthCard:
         return _card_of_stopped_night(evidence.cluster)
     rating, answer = _worst_of_night(evidence, tried)
     detail = marked(f"Takes {about(tried.night.seconds)}", are_times_assumed(evidence.cluster))
+    kinds = {finding.kind for finding in tried.findings if finding.rating.is_trouble}
+    notes = ["No vote to spare"] if evidence.without_quorum else []
+    notes += [_NIGHT_ANSWERS[kind] for kind in REDUNDANCY_KINDS if kind in kinds]
+    if notes and not rating.is_trouble:
+        detail += f". {notes[0]}"
     return HealthCard("patch-night", _NIGHT_QUESTION, rating, answer, detail)
 
 
@@ -222,56 +235,27 @@ def _card_of_stopped_night(cluster: Cluster) -> HealthCard:
     return HealthCard("patch-night", _NIGHT_QUESTION, Rating.BAD, "Patching stops early", detail)
 
 
-def night_card_by_harm(evidence: HealthEvidence) -> HealthCard | None:
-    """Return the card on a simulated patch night with the color that Plan maintenance gives it."""
-    tried = evidence.night
-    if tried is None:
-        return None
-    card = _night_card(evidence)
-    gaps = evidence.verdicts.doubts_on_drains()
-    if gaps:
-        # The harm of such a night comes from assumed values.
-        return _unknown_if_facts_lack(evidence.cluster, card, gaps)
-    harm = harm_of_night(tried.night, tried.findings)
-    troubles = likely_troubles(tried.findings)
-    if harm.rating.is_trouble:
-        return replace(card, rating=harm.rating)
-    if troubles:
-        _, answer = _worst_of_night(evidence, Tried(tried.night, tuple(troubles)))
-        return replace(card, rating=Rating.WARNING, answer=answer)
-    is_assumed = rests_on_stand_in(evidence.cluster, None, *MIGRATION_TIMES)
-    kinds = {finding.kind for finding in tried.findings if finding.rating.is_trouble}
-    notes = ["No vote to spare"] if evidence.without_quorum else []
-    notes += [_NIGHT_ANSWERS[kind] for kind in REDUNDANCY_KINDS if kind in kinds]
-    return replace(
-        card,
-        rating=Rating.UNKNOWN if is_assumed else Rating.GOOD,
-        answer=marked("No VM is interrupted", is_assumed),
-        detail=". ".join((card.detail, *notes[:1])),
-    )
-
-
 def _worst_of_night(evidence: HealthEvidence, tried: Tried) -> tuple[Rating, str]:
-    """Return the card's color and answer. Whatever keeps the plan from being green does the same here."""
+    """Return the card's color, which is that of Plan maintenance, and its answer."""
+    cluster = evidence.cluster
     if tried.night.offline_volumes:
         return Rating.BAD, "Volumes go offline"
-    is_assumed = rests_on_stand_in(evidence.cluster, None, *MIGRATION_TIMES)
-    if vms := [vm.vm for vm in tried.night.vms if vm.is_interrupted]:
-        answer = f"{some_vms(evidence.cluster, vms)} {plural(len(vms), 'is', 'are')} interrupted"
-        has_downtime = any(vm.downtimes for vm in tried.night.vms)
-        return Rating.WARNING, marked(answer, is_assumed and not has_downtime)
-    troubles = [finding for finding in tried.findings if finding.rating.is_trouble]
-    kinds = {finding.kind for finding in troubles}
-    if FindingKind.OVERLOAD in kinds:
-        return Rating.WARNING, with_mark("A node is overloaded", evidence.cluster, None, *MEMORY_IN_USE, *CPU_USAGE)
-    if evidence.without_quorum:
-        return Rating.WARNING, "No vote to spare"
-    if troubles:
-        worst = max(troubles, key=lambda finding: (finding.rating.rank, finding.kind is FindingKind.NOTE))
-        answer = _NIGHT_ANSWERS.get(worst.kind, "The plan has a warning")
-        is_about_time = worst.kind in (FindingKind.LONG_BLACKOUT, FindingKind.TOO_LONG)
-        return worst.rating, marked(answer, is_assumed and is_about_time)
-    return Rating.GOOD, "No VM is interrupted"
+    is_assumed = rests_on_stand_in(cluster, None, *MIGRATION_TIMES)
+    harm = harm_of_night(tried.night, tried.findings)
+    if vms := [entry.vm for entry in harm.vms]:
+        worst_kind = harm.vms[0].kind
+        are = "may be" if worst_kind is HarmKind.POSSIBLE_BLACKOUT else plural(len(vms), "is", "are")
+        answer = f"{some_vms(cluster, vms)} {are} interrupted"
+        return harm.rating, marked(answer, is_assumed and worst_kind is not HarmKind.STOP)
+    troubles = likely_troubles(tried.findings)
+    if not troubles:
+        return Rating.UNKNOWN if is_assumed else Rating.GOOD, marked("No VM is interrupted", is_assumed)
+    rating = worst_rating(harm.rating, Rating.WARNING)
+    if any(finding.kind is FindingKind.OVERLOAD for finding in troubles):
+        return rating, with_mark("A node is overloaded", cluster, None, *MEMORY_IN_USE, *CPU_USAGE)
+    worst = max(troubles, key=lambda finding: (finding.rating.rank, finding.kind is FindingKind.NOTE))
+    answer = _NIGHT_ANSWERS.get(worst.kind, "The plan has a warning")
+    return rating, marked(answer, is_assumed and worst.kind is FindingKind.TOO_LONG)
 
 
 def _night_card_without_night(evidence: HealthEvidence) -> HealthCard:
@@ -323,11 +307,8 @@ def _interruption_findings(
     cluster: Cluster, tried: Tried, explained_vms: Collection[int], fix: HealthFix
 ) -> Iterator[HealthFinding]:
     """Yield the finding on the VMs that the patch night interrupts for no known cause, if there are any."""
-    interrupted = [vm for vm in tried.night.vms if vm.is_interrupted and vm.vm not in explained_vms]
-    if rests_on_stand_in(cluster, None, *MIGRATION_TIMES):
-        # Whether clients notice a migration is only a guess then, unless the user has said how little they bear.
-        interrupted = [vm for vm in interrupted if vm.downtimes or counts_clients(cluster, (vm.vm,))]
-    vms = [vm.vm for vm in interrupted]
+    # What clients only notice at one end of a guessed speed is no finding.
+    vms = [vm.vm for vm in tried.night.vms if vm.is_interrupted and not vm.is_uncertain and vm.vm not in explained_vms]
     if not vms:
         return
     texts = (finding.text for finding in tried.findings if not set(vms).isdisjoint(finding.vms))

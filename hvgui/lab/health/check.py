@@ -32,7 +32,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.file.first_state import add_cluster_as_read
-from hvgui.lab.health.cards import cards_of, night_card_by_harm, night_findings
+from hvgui.lab.health.cards import cards_of, night_findings
 from hvgui.lab.health.coverage import coverage
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.apart import apart_findings
@@ -330,6 +330,5 @@ def _build_report(
         lacking,
         None if cluster.is_standalone else evidence.node_failure,
         bool(doubts(cluster, *questions_asked(cluster))),
-        None if cluster.is_standalone else night_card_by_harm(evidence),
         cluster.is_standalone,
     )

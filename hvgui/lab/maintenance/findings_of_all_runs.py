@@ -11,6 +11,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.harm import NO_HARM
+from hvgui.cluster.results.harm_answer import clients_sentences, longest_blackout_text
 from hvgui.cluster.results.maintenance_plan import (
     RUNS,
     FindingKind,
@@ -25,8 +27,6 @@ from hvgui.cluster.results.maintenance_plan import (
     worst_first,
 )
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import notice_verb
 from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
@@ -34,6 +34,7 @@ from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.lab.maintenance.basis import fit_night
 from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, window_of
+from hvgui.lab.maintenance.night_harm import blackout_of
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
 
@@ -42,6 +43,7 @@ REPAIR_ESTIMATE = "repair estimate"
 PAUSES = "pauses"
 SLOW_END = "slow end"
 """These three are the subjects of findings that `with_runs` replaces."""
+_SHORTEN_IT = "To shorten it, pause heavy work for the night, or migrate over a faster network."
 _REPAIR_MARGIN = 3.0
 """Microsoft's two examples of a resync differ in size by about this factor, so a window should have room for it."""
 _FITTED_REPAIR_MARGIN = 1.5
@@ -66,7 +68,8 @@ def with_runs(
         updated += _too_long(cluster.calendar, choices, night, others)
         updated += _in_other_runs(cluster, choices, night, others)
         updated += _repair_estimate(cluster, choices, night, others)
-        updated += _uninterrupted(cluster, night, others)
+        has_faults = any(finding.kind is FindingKind.NOTE and finding.rating.is_trouble for finding in updated)
+        updated += _uninterrupted(cluster, night, others, has_faults=has_faults)
         updated += _fits_only_without_pauses(cluster, choices, night, others)
         updated += _fits_only_if_fast(cluster.calendar, choices, night, others)
     return worst_first(tuple(updated))
@@ -196,8 +199,7 @@ def _in_other_runs(
     if stopped := [run for run in others if run.stopped]:
         text = f"Maintenance stops in {len(stopped)} {runs_suffix}, which have other loads. {stopped[0].stopped}"
         yield NightFinding(FindingKind.OTHER_RUNS, Rating.WARNING, text, subject="stops")
-    in_own_night = {vm_night.vm for vm_night in night.vms if vm_night.is_interrupted}
-    only_in_others = {vm for run in others for vm in run.interrupted} - in_own_night
+    only_in_others = {vm for run in others for vm in run.interrupted} - night.cut_vms
     if not only_in_others:
         return
     protected = only_in_others & protected_vms(cluster, choices)
@@ -217,48 +219,34 @@ def _in_other_runs(
             yield replace(finding, subject=rating.name.lower(), advice=advice)
 
 
-def _uninterrupted(cluster: Cluster, night: Night, others: Sequence[OtherRun]) -> Iterator[NightFinding]:
+def _uninterrupted(
+    cluster: Cluster, night: Night, others: Sequence[OtherRun], *, has_faults: bool
+) -> Iterator[NightFinding]:
     """Yield the findings on the VMs that keep their connections in every run."""
     if night.offline_volumes:
         return
     interrupted = {vm for run in others for vm in run.interrupted}
-    interrupted.update(vm_night.vm for vm_night in night.vms if vm_night.is_interrupted)
+    interrupted |= night.cut_vms
     moved = [vm_night for vm_night in night.vms if vm_night.moves and vm_night.vm not in interrupted]
-    noticed = [vm_night for vm_night in moved if _notice_verb(vm_night)]
-    unnoticed = [vm_night for vm_night in moved if not _notice_verb(vm_night)]
+    noticed = [vm_night for vm_night in moved if vm_night.only_waits]
+    unnoticed = [vm_night for vm_night in moved if not vm_night.only_waits]
     if noticed:
-        yield _long_blackouts(noticed, cluster)
+        text = f"{clients_text(noticed, cluster)} They keep their connections in the simulation. {_SHORTEN_IT}"
+        yield NightFinding(FindingKind.LONG_BLACKOUT, Rating.WARNING, text, vms=tuple(vm.vm for vm in noticed))
     if unnoticed:
-        yield _unnoticed(unnoticed, has_others=bool(interrupted or noticed), is_real=is_imported(cluster))
-
-
-def _notice_verb(vm_night: VmNight) -> str:
-    return notice_verb(vm_night.longest_blackout_seconds, vm_night.migration_range)
-
-
-def _longest_blackout_text(vm_nights: Sequence[VmNight], *, is_real: bool) -> str:
-    worst = max(vm_nights, key=lambda vm_night: vm_night.longest_blackout_seconds)
-    return blackout_text(worst.longest_blackout_seconds, worst.migration_range, is_real=is_real)
+        finding = _unnoticed(unnoticed, has_others=bool(interrupted or noticed), is_real=is_imported(cluster))
+        if has_faults:
+            finding = replace(finding, rating=Rating.IN_PROGRESS, text=f"Only if no fault interferes: {finding.text}")
+        yield finding
 
 
 def clients_text(vm_nights: Sequence[VmNight], cluster: Cluster) -> str:
     """Return the sentence on whose clients notice their live migrations, in the same words as the Drain dialog."""
-    longest_first = sorted(vm_nights, key=lambda vm_night: -vm_night.longest_blackout_seconds)
-    names = list_names([vm_night.name for vm_night in longest_first], 3)
-    worst = longest_first[0]
-    verb = notice_verb(worst.longest_blackout_seconds, worst.migration_range, is_noticed=True)
-    blackout = _longest_blackout_text(vm_nights, is_real=is_imported(cluster))
-    return f"Clients of {names} {verb} notice: the longest blackout is {blackout}."
-
-
-def _long_blackouts(noticed: Sequence[VmNight], cluster: Cluster) -> NightFinding:
-    return NightFinding(
-        FindingKind.LONG_BLACKOUT,
-        Rating.WARNING,
-        f"{clients_text(noticed, cluster)} They keep their connections in the simulation. "
-        "To shorten it, pause heavy work for the night, or migrate over a faster network.",
-        vms=tuple(vm_night.vm for vm_night in noticed),
-    )
+    harm = NO_HARM.with_vms(map(blackout_of, vm_nights))
+    # A drain now is another question: it has the present load, and only the way there.
+    has_way_back = any(vm_night.moves > 1 for vm_night in vm_nights)
+    when = " that night, there or back" if has_way_back else " that night"
+    return clients_sentences(harm, is_real=is_imported(cluster), when=when)
 
 
 def _unnoticed(vm_nights: Sequence[VmNight], *, has_others: bool, is_real: bool) -> NightFinding:
@@ -268,7 +256,7 @@ def _unnoticed(vm_nights: Sequence[VmNight], *, has_others: bool, is_real: bool)
         which = f"The other {len(vm_nights):,} VMs move"
     else:
         which = f"{len(vm_nights):,} VMs move"
-    blackout = _longest_blackout_text(vm_nights, is_real=is_real)
+    blackout = longest_blackout_text(NO_HARM.with_vms(map(blackout_of, vm_nights)), is_real=is_real)
     text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
     return NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in vm_nights))
 

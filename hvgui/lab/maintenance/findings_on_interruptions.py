@@ -23,15 +23,14 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
 )
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.time_ranges import range_of_task
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND
 from hvgui.lab.maintenance.finding_maker import FindingMaker, it_or_them
+from hvgui.lab.maintenance.findings_of_all_runs import clients_text
 from hvgui.lab.maintenance.watching import (
     NightWatch,
     Stop,
@@ -41,7 +40,6 @@ from hvgui.requests.checks.maintenance_checks import interruption_text, interrup
 from hvgui.requests.core.problems import by_priority, vm_names
 from hvgui.requests.core.request import node_name
 
-_MAX_BLACKOUTS = 6
 SHORT_DOWNTIME_SECONDS = 120.0
 """A shorter downtime is given to the second."""
 _CAUSES = {
@@ -102,7 +100,9 @@ class InterruptionFindings(FindingMaker):
     def protected(self) -> Iterator[NightFinding]:
         """Report the VMs that the user has said must not be interrupted, but that would be."""
         cluster = self._cluster
-        vms = sorted({*self.threatened, *(self._protected & self._watch.interrupted())})
+        # A guess doesn't refuse a plan.
+        noticed = {vm.vm for vm in self._night.vms if vm.only_waits and not vm.is_uncertain}
+        vms = sorted({*self.threatened, *(self._protected & (self._watch.interrupted() | noticed))})
         if not vms:
             return
         first = by_priority(cluster, vms)[0]
@@ -237,14 +237,10 @@ class InterruptionFindings(FindingMaker):
         """Report the blackouts that clients notice, and the VMs that clients can't reach after a move."""
         cluster, watch = self._cluster, self._watch
         if vms := sorted(watch.noticed):
-            worst = max(vms, key=lambda vm: watch.blackouts[vm])
-            moments = [task.ended_ns or task.asked_ns for task in self._noticed_migrations(*vms)]
-            names = vm_names(cluster, vms)
-            text = f"Clients of {names} notice {self._what_clients_notice(worst)}."
-            if len(vms) > 1:
-                text = f"Clients of {names} notice {len(moments):,} live migrations, the first at"
-                text += f" {self._clock(moments[0])} and the last at {self._clock(moments[-1])}."
-                text += f" Those of {cluster.vms[worst].name} notice {self._what_clients_notice(worst)}."
+            tasks = [task for task in watch.migrations if task.vm in watch.noticed and is_noticed(cluster, task)]
+            moments = [task.ended_ns or task.asked_ns for task in tasks]
+            vm_nights = [vm_night for vm_night in self._night.vms if vm_night.vm in watch.noticed]
+            text = f"{clients_text(vm_nights, cluster)} {_losses_text(cluster, tasks)}"
             nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
             ways = (*self._shorter_blackouts(), *self._leaving_out(nodes))
             finding = NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), moments[0])
@@ -258,32 +254,16 @@ class InterruptionFindings(FindingMaker):
 
     def _what_clients_notice(self, vm: VmId) -> str:
         """Return the object of a sentence that begins with `Clients notice`."""
-        task = self._watch.noticed.get(vm)
-        if task is None or task.result is None:
-            return f"that {self._watch.cut_off[vm]}"
-        tasks = self._noticed_migrations(vm)
-        results = [task.result for task in tasks if task.result is not None]
-        is_only_video = all(result.streams_stalled and not result.connections_lost for result in results)
-        stall = format_seconds(max(result.stall_seconds for result in results))
-        if len(tasks) > 1:
-            stall = f"up to {stall}"
-        blackouts = [
-            f"{self._blackout_text(task, result.blackout_seconds)} at {self._clock(task.ended_ns or task.asked_ns)}"
-            for task, result in zip(tasks, results, strict=True)
-        ]
-        if len(tasks) == 1:
-            effect = f"stalls a video for {stall}" if is_only_video else "ends connections"
-            return f"a blackout of {blackouts[0]}, which {effect}"
-        effect = f"stall a video for {stall}" if is_only_video else "end connections"
-        return f"{len(tasks):,} blackouts, which {effect}: {list_names(blackouts, _MAX_BLACKOUTS)}"
+        return f"that {self._watch.cut_off[vm]}" if vm in self._watch.cut_off else "a long blackout"
 
-    def _blackout_text(self, task: Task, seconds: float) -> str:
-        return blackout_text(seconds, range_of_task(self._cluster, task), is_real=is_imported(self._cluster))
 
-    def _noticed_migrations(self, *vms: VmId) -> list[Task]:
-        """Return the live migrations of these VMs that their clients notice, in the order of time."""
-        wanted = set(vms)
-        return [task for task in self._watch.migrations if task.vm in wanted and is_noticed(self._cluster, task)]
+def _losses_text(cluster: Cluster, tasks: Sequence[Task]) -> str:
+    """Return what clients lose in these migrations."""
+    if all(task.result and task.result.streams_stalled and not task.result.connections_lost for task in tasks):
+        return "It stalls a video."
+    if harm_of_moves(cluster, tasks).may_hide_losses:
+        return "It may end their connections."
+    return "It ends their connections."
 
 
 def downtime_seconds(downtime: Downtime) -> float:

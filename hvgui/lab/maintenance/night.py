@@ -24,12 +24,12 @@ from hvgui.cluster.results.maintenance_plan import (
     OtherRun,
 )
 from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.blackout import harm_of_move
 from hvgui.cluster.rules.time_ranges import busy_seconds, time_range_of
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, Sink, World
-from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.lab.maintenance.choices import MAX_DAYS, node_nights, requests_of
 from hvgui.lab.maintenance.findings import findings_of
 from hvgui.lab.maintenance.watching import NightWatch
@@ -250,7 +250,7 @@ def _with_interruptions(node: NodeNight, watch: NightWatch) -> NodeNight:
         for task in watch.migrations
         if node.node in (task.source, task.target) and first_ns <= task.asked_ns <= last_ns
     ]
-    interrupted = {task.vm for task in migrations if task.vm in watch.noticed and is_noticed(watch.before, task)}
+    interrupted = {task.vm for task in migrations if harm_of_move(watch.before, task)}
     for vm, downtimes in watch.downtimes.items():
         stops_meanwhile = any(first_ns <= downtime.start_ns < last_ns for downtime in downtimes)
         if stops_meanwhile and vm in watch.hosted[node.node]:

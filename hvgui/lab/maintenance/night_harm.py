@@ -1,4 +1,4 @@
-"""The harm of a maintenance night, by which the window rates it. Reports and JSON have the verdict of the plan."""
+"""The harm of a maintenance night, by which Plan maintenance and Health rate it."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
 from hvgui.cluster.results.maintenance_plan import FindingKind, Night, NightFinding, VmNight
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.blackout import notice_verb
 from hvgui.cluster.values.units import in_seconds
 
 REDUNDANCY_KINDS = (FindingKind.OTHER_NODE_FAILS, FindingKind.NODE_STAYS_DOWN, FindingKind.RULE)
@@ -34,7 +33,12 @@ def _harm_to(vm: VmNight, start_ns: int) -> Iterator[VmHarm]:
         if downtime.end_ns is not None:
             seconds = in_seconds(downtime.end_ns - downtime.start_ns)
         yield VmHarm(vm.vm, vm.name, HarmKind.STOP, downtime.start_ns, seconds, is_part_of_job=True)
-    verb = notice_verb(vm.longest_blackout_seconds, vm.migration_range, is_noticed=vm.clients_notice)
-    if verb:
-        kind = HarmKind.BLACKOUT if verb == "will" else HarmKind.POSSIBLE_BLACKOUT
-        yield VmHarm(vm.vm, vm.name, kind, start_ns, vm.longest_blackout_seconds, is_part_of_job=True)
+    if vm.clients_notice:
+        yield blackout_of(vm, start_ns)
+
+
+def blackout_of(vm: VmNight, start_ns: int = 0) -> VmHarm:
+    """Return the longest blackout of a VM in a night."""
+    kind = HarmKind.POSSIBLE_BLACKOUT if vm.is_uncertain else HarmKind.BLACKOUT
+    seconds = vm.longest_blackout_seconds
+    return VmHarm(vm.vm, vm.name, kind, start_ns, seconds, is_part_of_job=True, time_range=vm.migration_range)

@@ -8,17 +8,18 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap
-from hvgui.cluster.records.vm_settings import StopAction
-from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, NightFinding
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
-from hvgui.cluster.rules.effects import Effect, leaving_vms, maintaining
+from hvgui.cluster.rules.effects import Effect, maintaining
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.lab.forecasts.finding_remarks import caveats_of_many_moves
 from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.checks.equipment import stop_warnings
-from hvgui.requests.checks.move_warnings import later_start_problems, stops_of_moves, workgroup_problems
+from hvgui.requests.checks.move_warnings import (
+    emptying_problems,
+)
 from hvgui.requests.findings.gaps import finding_kind_of
 from hvgui.requests.findings.join import FindingWarning, endangering, warnings_of
 from hvgui.requests.findings.unknowns import (
@@ -45,18 +46,11 @@ def real_night_findings(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[N
     for warning in warnings:
         yield _as_night_finding(warning, gap_of_cause.get(warning.problem.cause))
     if cluster.gaps.is_recorded:
-        for problem in workgroup_problems(cluster, nodes):
-            yield NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), subject=problem.code)
-        for problem in stop_warnings(cluster, _stops(cluster, nodes)):
-            yield NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), subject=problem.code)
-        for problem in later_start_problems(cluster, leaving_vms(cluster, nodes)):
-            yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, str(problem), subject=problem.code)
-
-
-def _stops(cluster: Cluster, nodes: Sequence[NodeId]) -> list[tuple[VirtualMachine, StopAction]]:
-    """Return the VMs that aren't live migrated, each with how it's stopped."""
-    unclustered = (cluster.vms[vm] for node in nodes for vm in not_clustered(cluster, node))
-    return [*stops_of_moves(cluster, leaving_vms(cluster, nodes)), *((vm, vm.automatic.stop) for vm in unclustered)]
+        unclustered = (cluster.vms[vm] for node in nodes for vm in not_clustered(cluster, node))
+        stops = [(vm, vm.automatic.stop) for vm in unclustered]
+        for caveat in caveats_of_many_moves((*emptying_problems(cluster, nodes), *stop_warnings(cluster, stops))):
+            if caveat.rating is not Rating.UNKNOWN:  # The doubts above have these.
+                yield NightFinding(FindingKind.NOTE, caveat.rating, caveat.text, subject=caveat.code)
 
 
 def not_checked_at_night(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[str, ...]:

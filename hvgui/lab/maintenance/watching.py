@@ -19,7 +19,9 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.results.maintenance_plan import Downtime, FullestNode, VmNight
+from hvgui.cluster.rules.blackout import harm_of_move
 from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down, unbound_switches
@@ -122,11 +124,10 @@ class NightWatch(Silent):
     def __init__(self, world: World, *, is_thorough: bool = True) -> None:
         self.before = world.cluster.fork()
         self.moves: Counter[VmId] = Counter()
-        self.blackouts: dict[VmId, float] = {}
         self._longest_migration: dict[VmId, Task] = {}
         """For each VM, the live migration with its longest blackout."""
-        self.noticed: dict[VmId, Task] = {}
-        """The live migration with the longest blackout of those that clients notice."""
+        self.noticed: set[VmId] = set()
+        """The VMs whose live migration ends connections or stalls a video."""
         self.migrations: list[Task] = []
         self.ended_moves: list[Task] = []
         """All migrations that have ended, also the quick ones."""
@@ -183,16 +184,12 @@ class NightWatch(Silent):
             return
         self.ended_moves.append(task)
         self.moves[task.vm] += task.state is TaskState.SUCCEEDED
-        result = task.result
-        if task.kind is not TaskKind.LIVE_MIGRATION or result is None:
+        if task.kind is not TaskKind.LIVE_MIGRATION or task.result is None:
             return
         self.migrations.append(task)
-        blackout = result.blackout_seconds
-        self.blackouts[task.vm] = max(blackout, self.blackouts.get(task.vm, 0.0))
-        if blackout >= self.blackouts[task.vm]:
-            self._longest_migration[task.vm] = task
-        if is_noticed(self.before, task) and (task.vm not in self.noticed or blackout >= self.blackouts[task.vm]):
-            self.noticed[task.vm] = task
+        self._longest_migration[task.vm] = max(task, self._longest_migration.get(task.vm, task), key=_blackout_seconds)
+        if is_noticed(self.before, task) and harm_of_move(self.before, task):
+            self.noticed.add(task.vm)
 
     def look(self, world: World) -> None:
         """Note what has changed since the last call."""
@@ -319,27 +316,35 @@ class NightWatch(Silent):
         return statement.amount > self._troubles_at_start.get((statement.aspect, statement.subject), -1.0)
 
     def interrupted(self) -> set[VmId]:
-        """Return the VMs that have been unavailable, or whose clients have noticed a migration."""
+        """Return the VMs that have been unavailable, or whose clients have lost connections, video or network."""
         return {*self.downtimes, *self.noticed, *self.cut_off}
 
     def vm_nights(self, after: Cluster) -> tuple[VmNight, ...]:
         """Return what has happened to each VM. `after`: the cluster when maintenance ended."""
-        return tuple(
-            VmNight(
-                vm.id,
-                vm.name,
-                vm.owner,
-                after.vms.get(vm.id, vm).owner,
-                self.moves[vm.id],
-                self.blackouts.get(vm.id, 0.0),
-                tuple(self.downtimes.get(vm.id, ())),
-                vm.id in self.noticed or vm.id in self.cut_off or vm.id in self.downtimes,
-                range_of_task(self.before, self._longest_migration[vm.id])
-                if vm.id in self._longest_migration
-                else None,
-            )
-            for vm in sorted(self.before.vms.values(), key=lambda vm: vm.id)
+        cut = self.interrupted()
+        return tuple(self._vm_night(vm, after, cut) for vm in sorted(self.before.vms.values(), key=lambda vm: vm.id))
+
+    def _vm_night(self, vm: VirtualMachine, after: Cluster, cut: set[VmId]) -> VmNight:
+        longest = self._longest_migration.get(vm.id)
+        blackout = None if longest is None else harm_of_move(self.before, longest)
+        is_possible = blackout is not None and blackout.kind is HarmKind.POSSIBLE_BLACKOUT
+        return VmNight(
+            vm.id,
+            vm.name,
+            vm.owner,
+            after.vms.get(vm.id, vm).owner,
+            self.moves[vm.id],
+            _blackout_seconds(longest),
+            tuple(self.downtimes.get(vm.id, ())),
+            clients_notice=vm.id in cut or blackout is not None,
+            migration_range=None if longest is None else range_of_task(self.before, longest),
+            only_waits=vm.id not in cut and blackout is not None,
+            is_uncertain=is_possible and vm.id not in self.cut_off and vm.id not in self.downtimes,
         )
+
+
+def _blackout_seconds(task: Task | None) -> float:
+    return task.result.blackout_seconds if task and task.result else 0.0
 
 
 def has_restless_memory(cluster: Cluster) -> bool:

@@ -94,7 +94,7 @@ def _verify_with_all_seeds(
         if any(shows(finding, run) for run in runs):
             return ()
     tried: Tried = (yield [partial(try_choices, choices=way.choices)])[0]
-    is_interrupted = any(vm_night.is_interrupted and vm_night.vm in finding.vms for vm_night in tried.night.vms)
+    is_interrupted = not tried.night.cut_vms.isdisjoint(finding.vms)
     if tried.night.stopped or is_interrupted or _prevents_plan(tried, forecast):
         return ()
     return (_with_effect(way, tried, forecast),)

@@ -17,6 +17,7 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import EndedTask, Task
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
 from hvgui.cluster.results.time_range import TimeRange
@@ -478,3 +479,5 @@ class Forecast(msgspec.Struct, frozen=True):
     """Only set if a real cluster's speed is a guess. The ends of `duration_seconds` include it."""
     not_checked: tuple[str, ...] = ()
     """What could spoil the request on the real cluster, and has no warning. Only `Lab.forecast` sets it."""
+    harm: Harm = Harm(is_complete=False)
+    """Whose clients notice its migrations, and what endangers it. That of a failure is incomplete: see `aftermath`."""

@@ -378,7 +378,7 @@ def failure_matrix(report: WhatIfReport, nodes: Sequence[NodeId]) -> list[list[i
     None: not tried.
     """
     crashes = (outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH)
-    offline_counts = {outcome.case.nodes: len(outcome.stays_down) for outcome in crashes}
+    offline_counts = {outcome.case.nodes: len(outcome.offline) for outcome in crashes}
     return [[offline_counts.get(tuple(sorted({first, second}))) for second in nodes] for first in nodes]
 
 

@@ -29,7 +29,6 @@ from hvgui.cluster.rules.storage_access import Access
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds
 from hvgui.lab.failures.trial import FailureTrial
-from hvgui.lab.forecasts.finding_remarks import restart_warnings
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.checks.storage_checks import storage_pause_seconds, worst_access
 from hvgui.requests.core.problems import Problem
@@ -58,7 +57,7 @@ def failure_answer(
     elif harm.has_lasting_vms:
         brief = replace(led_by_harm(brief, harm), outcome=_why_lasting(trial, harm))
     elif harm.vms:
-        brief = _with_way_back(led_by_harm(brief, harm), trial, harm, has_down_vms=bool(down_remarks))
+        brief = _with_way_back(led_by_harm(brief, harm), forecast, harm, has_down_vms=bool(down_remarks))
     if quiet_line and not harm.has_lasting_vms:
         brief = replace(brief, outcome=quiet_line)
     brief = rated(brief, harm)
@@ -151,12 +150,12 @@ def _why_lasting(trial: FailureTrial, harm: Harm) -> str:
     return next((fate.why for fate in trial.fates if fate.vm == worst.vm and fate.why), worst.cause)
 
 
-def _with_way_back(brief: Brief, trial: FailureTrial, harm: Harm, *, has_down_vms: bool) -> Brief:
+def _with_way_back(brief: Brief, forecast: Forecast, harm: Harm, *, has_down_vms: bool) -> Brief:
     """Return the answer with how the VMs come back in its quiet line, and with what can't fail then."""
     subject = plural(len(harm.vms), "it", "these" if has_down_vms else "all")
     verb = "restart" if all(entry.kind is HarmKind.STOP for entry in harm.vms) else "be back"
     way_back = f"{subject.capitalize()} would {verb}."
-    if restart_warnings(trial.before, trial.recorder.tasks):
+    if forecast.harm.risks:
         way_back = f"{subject.capitalize()} would {verb} if nothing prevents the start."
     elif any(remark.rating is Rating.UNKNOWN for remark in brief.remarks):
         way_back = f"If the assumed values are right, {subject} would {verb}."

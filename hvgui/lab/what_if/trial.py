@@ -12,15 +12,14 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.records.vm_settings import Load, LoadCurve
+from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
-from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
 from hvgui.cluster.rules.knowledge.volume_facts import unread_volumes
 from hvgui.cluster.rules.pool_health import present_outage, repair_progress
-from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -29,11 +28,14 @@ from hvgui.engine import run
 from hvgui.engine.balancing.score import present_loads
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state.world import Silent, World
+from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.lab.failures.rest import MAX_SECONDS
 from hvgui.lab.failures.trial import try_failure, undisturbed_copy
+from hvgui.lab.forecasts.drains import operation_result
+from hvgui.lab.forecasts.finding_remarks import caveats_of, restart_warnings
+from hvgui.lab.forecasts.harm_watch import HarmWatch
 from hvgui.lab.what_if.trial_verdicts import with_verdict
-from hvgui.requests.core.problems import capitalized
+from hvgui.requests.core.problems import capitalized, is_refused
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import FailWitnessShare
 from hvgui.requests.nodes.failures import CrashNode
@@ -140,7 +142,8 @@ def _try_failure_case(world: World, case: WhatIfCase, pause: Pause) -> tuple[Wor
         return False
 
     trial = try_failure(world, requests_of(case, world.cluster), should_stop)
-    outcome = trial.outcome(case)
+    risks = caveats_of(restart_warnings(trial.before, trial.recorder.tasks))
+    outcome = replace(trial.outcome(case), harm=Harm(caveats=risks))
     if case.kind is WhatIfKind.DRIVE and outcome.is_survived and outcome.has_room_for_repair:
         outcome = with_repair(outcome, trial.world, trial.began_ns, pause)
     return trial.world, outcome
@@ -163,17 +166,13 @@ def with_repair(outcome: WhatIfOutcome, world: World, began_ns: int, pause: Paus
 # Drains
 
 
-class _DrainRecorder(Silent):
-    """Follows migrations away from a node."""
+class _DrainRecorder(Recorder):
+    """Notes when a drain is over."""
 
     def __init__(self, node: NodeId) -> None:
+        super().__init__()
         self.node = node
-        self.tasks: list[Task] = []
         self.is_over = False
-
-    def task_ended(self, task: Task) -> None:
-        if task.source == self.node and task.kind.is_migration:
-            self.tasks.append(task)
 
     def tick(self, world: World) -> None:
         self.is_over = world.cluster.nodes[self.node].drain is not DrainState.IN_PROGRESS and run.is_quiet(world)
@@ -181,50 +180,44 @@ class _DrainRecorder(Silent):
 
 def _try_drain(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
     (node,) = case.nodes
-    before = world.cluster.fork()
     began_ns = world.now_ns
+    watch = HarmWatch(world, ())
     sink = _DrainRecorder(node)
     answer = run.apply(world, DrainNode(node), sink)
     if not answer.accepted:
-        return WhatIfOutcome(case, refused=str(answer.problems[0]))
+        return WhatIfOutcome(case, refused=str(answer.problems[0]), harm=Harm(fails=is_refused(answer.problems)))
     _run_until(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
-    moved = {task.vm: task for task in sink.tasks if task.state is TaskState.SUCCEEDED}
-    outages = NetworkOutages(before)
-    fates = [_with_network(_fate_of_move(task), before, outages) for task in moved.values()]
+    harm = watch.harm_of_drain(world, sink, answer.problems, operation_result(world, answer.operation))
+    kinds = {entry.vm: entry.kind for entry in harm.vms}
+    moves = (task for task in sink.tasks if task.source == node and task.kind.is_migration)
+    moved = {task.vm: task for task in moves if task.state is TaskState.SUCCEEDED}
+    fates = [_fate_of_move(task, world.cluster.vms[vm].clients, kinds.get(vm)) for vm, task in moved.items()]
     for vm in world.cluster.vms_on(node):
         record = world.cluster.vms[vm]
         if record.state.holds_memory:
             fates.append(VmFate(vm, 0.0, node, f"{record.name} stays on {world.cluster.nodes[node].name}."))
-    ended_ns = max([*(task.ended_ns or began_ns for task in moved.values()), began_ns])
+    ended_ns = max((task.ended_ns or began_ns for task in moved.values()), default=began_ns)
     seconds = (ended_ns - began_ns) / NANOSECONDS
     return WhatIfOutcome(
         case,
         tuple(sorted(fates, key=lambda fate: fate.vm)),
         seconds,
-        is_rough=is_imported(before),
-        time_range=time_range_of(before, moved.values(), seconds),
+        is_rough=is_imported(world.cluster),
+        time_range=time_range_of(world.cluster, moved.values(), seconds),
+        harm=harm,
     )
 
 
-def _fate_of_move(task: Task) -> VmFate:
+def _fate_of_move(task: Task, clients: Clients, kind: HarmKind | None) -> VmFate:
+    """`kind`: the harm to its VM."""
     result = task.result
     if result is None:
         return VmFate(task.vm, 0.0, task.target)
-    lost = result.connections_lost
-    stalled = result.streams_stalled
-    is_long = is_long_blackout(result.blackout_seconds)
-    return VmFate(task.vm, result.blackout_seconds, task.target, "", lost, stalled, has_long_blackout=is_long)
-
-
-def _with_network(fate: VmFate, before: Cluster, outages: NetworkOutages) -> VmFate:
-    """Return the fate of a VM, which has lost its clients if it has no network on its new node."""
-    vm = before.vms.get(fate.vm)
-    if vm is None or fate.node is None or fate.node == vm.owner or not vm.state.holds_memory:
-        return fate
-    if not outages.network(vm, fate.node):
-        return fate
-    streams = int(vm.clients.video is not None)
-    return replace(fate, is_cut_off=True, connections_lost=vm.clients.connections, streams_stalled=streams)
+    fate = VmFate(task.vm, result.blackout_seconds, task.target, "", result.connections_lost, result.streams_stalled)
+    if kind is HarmKind.NO_NETWORK:
+        streams = int(clients.video is not None)
+        return replace(fate, is_cut_off=True, connections_lost=clients.connections, streams_stalled=streams)
+    return replace(fate, has_long_blackout=kind is not None)
 
 
 # More load

@@ -207,15 +207,7 @@ class HealthReport(msgspec.Struct, frozen=True):
     """Whether any one node can fail, which the first card shows."""
     has_open_question: bool = False
     """Whether a fact that wasn't read could change an answer."""
-    night_card: HealthCard | None = None
-    """The card on a patch night, rated as in Plan maintenance. `cards` keeps the ratings that programs get."""
     is_standalone: bool = False
-
-    @property
-    def shown_cards(self) -> tuple[HealthCard, ...]:
-        """Return the cards of the window."""
-        night = self.night_card
-        return tuple(night if night is not None and card.key == night.key else card for card in self.cards)
 
     @property
     def open_findings(self) -> tuple[HealthFinding, ...]:

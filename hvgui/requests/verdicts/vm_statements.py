@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from operator import itemgetter
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityRule
@@ -11,14 +10,13 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
+from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import notice_verb
+from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.fault_domains import fault_domains
-from hvgui.cluster.rules.time_ranges import range_of_task
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.checks.storage_checks import full_place
 from hvgui.requests.core.problems import member_names, vm_names
 from hvgui.requests.core.request import node_name
@@ -61,45 +59,19 @@ def _lack_of_space(cluster: Cluster, vms: list[VirtualMachine]) -> str:
 
 
 def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ...]:
-    """Return a statement if these tasks have dropped connections, stalled video streams or had long blackouts."""
-    blackouts: list[tuple[float, Task]] = []
-    vms: dict[VmId, None] = {}
-    for task in ended:
-        vm = cluster.vms.get(task.vm)
-        result = task.result
-        if vm is None:
-            continue
-        # A guest that has restarted has lost all its connections.
-        has_restarted = task.kind is TaskKind.FAILOVER and (vm.clients.connections or vm.clients.video is not None)
-        if has_restarted or (result is not None and (result.connections_lost or result.streams_stalled)):
-            vms[vm.id] = None
-        elif result is not None and _may_be_felt(cluster, task, result.blackout_seconds):
-            blackouts.append((result.blackout_seconds, task))
+    """Return a statement if clients notice these tasks."""
+    tasks = [task for task in ended if task.vm in cluster.vms]
+    harm = harm_of_moves(cluster, tasks)
+    restarted = (cluster.vms[task.vm] for task in tasks if task.kind is TaskKind.FAILOVER)
+    # A guest that has restarted has lost all its connections.
+    cut = [vm.id for vm in restarted if vm.clients.connections or vm.clients.video is not None]
+    vms = list(dict.fromkeys((*cut, *(entry.vm for entry in harm.vms))))
     if not vms:
-        return _long_blackouts(cluster, blackouts)
-    names = vm_names(cluster, list(vms))
-    sentence = f"Clients of {names} were interrupted."
-    forecast = f"Clients of {names} will be interrupted."
-    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
-
-
-def _may_be_felt(cluster: Cluster, task: Task, blackout_seconds: float) -> bool:
-    return task.kind.is_migration and bool(notice_verb(blackout_seconds, range_of_task(cluster, task), task.kind))
-
-
-def _long_blackouts(cluster: Cluster, blackouts: list[tuple[float, Task]]) -> tuple[Statement, ...]:
-    if not blackouts:
         return ()
-    vms = list(dict.fromkeys(task.vm for _, task in blackouts))
-    names = vm_names(cluster, vms)
-    seconds, longest = max(blackouts, key=itemgetter(0))
-    sentence = f"Clients of {names} noticed a blackout of up to {format_seconds(seconds)}."
-    forecast = f"Clients of {names} will notice a blackout of up to {format_seconds(seconds)}."
-    if time_range := range_of_task(cluster, longest):
-        verb = notice_verb(seconds, time_range, longest.kind)
-        blackout = blackout_text(seconds, time_range, is_real=True)
-        forecast = f"Clients of {names} {verb} notice: the longest blackout is {blackout}."
-    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients notice", sentence, forecast, amount=len(vms)),)
+    clients = f"Clients of {vm_names(cluster, vms)}"
+    forecast = f"{clients} will be interrupted." if cut else clients_sentences(harm, is_real=is_imported(cluster))
+    sentence = f"{clients} were interrupted."
+    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
 
 
 def broken_rules(cluster: Cluster) -> Iterator[Statement]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from msgspec.structs import replace
@@ -11,7 +12,8 @@ from barely_read import barely_read_record
 from disk_cases import Grove
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.blackout import LONG_BLACKOUT_SECONDS
+from hvgui.cluster.results.time_range import LONG_BLACKOUT_SECONDS
+from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.time_ranges import MIGRATION_FACTOR
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.new_world import new_world
@@ -36,7 +38,9 @@ def test_a_guessed_blackout_is_told_up_to_its_slow_end(tmp_path):
         result = replace(task.result, blackout_seconds=blackout_seconds, connections_lost=0, streams_stalled=0)
         slow = replace(task, result=result)
         move = VmMove(vm.id, vm.name, vm.memory_bytes, task.target, MoveCourse.of_task(slow))
-        brief = with_moves(Brief("It can be drained", Rating.GOOD), [move], cluster, JobPhase.DRAFTING)
+        job = SimpleNamespace(cluster=cluster, phase=JobPhase.DRAFTING, backend=SimpleNamespace(is_simulated=True))
+        job.harm = lambda: harm_of_moves(cluster, [slow])
+        brief = with_moves(Brief("It can be drained", Rating.GOOD), [move], job)
         texts = [brief.summary] if brief.rating is Rating.WARNING else []
         return texts + [statement.forecast for statement in lost_clients(cluster, [slow])]
 

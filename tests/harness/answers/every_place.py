@@ -28,7 +28,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.gui.details.failure_forecast import failure_forecast_of, node_forecast_of
-from hvgui.gui.features.health.what_if.answer import badness_of, case_brief, rating_of
+from hvgui.gui.features.health.what_if.answer import badness_of, case_brief
 from hvgui.gui.features.overview import top_line
 from hvgui.gui.model.votes import count_votes
 from hvgui.lab.capacity.report import capacity_report
@@ -238,7 +238,7 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
         page, asked = node_forecast_of(cluster, outcome), lab.forecast("crash-node", node=node.name).brief
         assert asked is not None
         colors = {"its page": page.tone, "its confirmation": asked.rating}
-        colors["its row in What if"] = rating_of(outcome)
+        colors["its row in What if"] = outcome.rating
         colors["What if it fails"] = case_brief(outcome, cluster, report).rating
         for vm in (cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].is_running):
             colors[f"the page of {vm.name}"] = failure_forecast_of(cluster, vm, outcome).tone

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from concurrent.futures import Future
 from dataclasses import dataclass, field
+from unittest.mock import patch
 
 import msgspec
 import numpy as np
@@ -15,6 +16,7 @@ from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, Task
 from hvgui.cluster.records.vm_settings import Clients, VideoStream
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import BalancingMetrics, MetricsSample, MigrationProgress, StreamProgress
+from hvgui.cluster.rules import blackout
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS, nanoseconds
 from hvgui.gui.model.bridge import Bridge
@@ -251,7 +253,25 @@ def forecast_of(task: Task, **changes: object) -> Forecast:
         tasks=(ended,),
         seconds_of_work=0.04,
     )
-    return msgspec.structs.replace(made, **changes)
+    return _judged(msgspec.structs.replace(made, **changes))
+
+
+def _judged(forecast: Forecast) -> Forecast:
+    """Return the forecast with the harm that its figures have in a made-up lab."""
+    if not forecast.tasks or forecast.tasks[0].result is None or forecast.blackout_seconds is None:
+        return forecast
+    task = forecast.tasks[0]
+    result = msgspec.structs.replace(
+        task.result,
+        blackout_seconds=forecast.blackout_seconds.middle,
+        connections_lost=forecast.connections_lost,
+        streams_stalled=forecast.streams_stalled,
+    )
+    time_range = forecast.time_range
+    is_assumed = time_range is not None and time_range.is_assumed
+    with patch.multiple(blackout, range_of_task=lambda *_: time_range, copies_stand_in=lambda *_: is_assumed):
+        harm = blackout.harm_of_moves(Cluster(streaming_record()), [msgspec.structs.replace(task, result=result)])
+    return msgspec.structs.replace(forecast, harm=harm)
 
 
 def _about(value: float) -> Span:

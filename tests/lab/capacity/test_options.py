@@ -228,7 +228,7 @@ def test_patch_night_is_unknown_where_the_card_of_health_is(unread: str, tmp_pat
     read = inventory(vm(0), vm(1, "N2"), nodes=3)
     read.pop(unread, None)
     world = Lab(imported(read, tmp_path).record).world
-    card = next(card for card in check_health(world).shown_cards if card.key == "patch-night")
+    card = next(card for card in check_health(world).cards if card.key == "patch-night")
     assert (card.answer == "Unknown") == (unread in ("sharedVolumes", "hosts"))
     for option in capacity_options(world, QUESTION):
         if not option.refused:

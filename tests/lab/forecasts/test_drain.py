@@ -65,7 +65,7 @@ def test_stopping_a_service_quick_migrates_and_refusal_is_reported() -> None:
     found = forecast(lab.world, StopClusterService(NODE1))
     assert found.message.endswith(
         "will move. The cluster will have 2 of 3 votes, and will stop if one more is lost. "
-        "Clients of VM00 will notice a blackout of up to 29 s."
+        "Clients of VM00 will notice: the longest blackout is 29 s."
     )
     lab.ask(CrashNode(NODE1))
     refused = forecast(lab.world, DrainNode(NODE1))

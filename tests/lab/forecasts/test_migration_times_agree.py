@@ -64,7 +64,7 @@ def test_moves_that_share_a_link_take_as_long_as_planned(world: World, name: str
 def test_runbook_promises_no_shorter_blackout_than_migrate(world: World) -> None:
     (move,) = plan_balance(world, Wish(most_moves=1)).moves
     alone = forecast(world, request_for_move(move), runs=1)
-    assert "a blackout of 1 to 19 s" in alone.message
+    assert "a blackout of up to 19 s" in alone.message
     assert forecast_of_tasks(world.cluster, alone.tasks, move.seconds).interruption == "19 s"
 
 
@@ -94,6 +94,10 @@ def test_every_answer_names_whose_clients_may_notice_and_for_how_long(world: Wor
     )
     for answer in answers:
         sentence = answer[answer.index("Clients of ") :]
-        names, _, blackout = sentence.partition(" may notice: the longest blackout is ")
+        names, _, blackout = (
+            sentence.replace(" that night", "")
+            .replace(", there or back", "")
+            .partition(" may notice: the longest blackout is ")
+        )
         assert "SQL01" in names
-        assert blackout.startswith(("1 to 19 s.", "1 to 20 s."))
+        assert blackout.startswith(("up to 19 s.", "up to 20 s."))

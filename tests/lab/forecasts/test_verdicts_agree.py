@@ -43,7 +43,7 @@ from hvgui.exchange.tables.sizing_plan import NewNodes, SizingPlan
 from hvgui.exchange.tables.table import ListedInventory, ListedVm
 from hvgui.gui.details.failure_forecast import failure_forecast_of
 from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
-from hvgui.gui.features.health.what_if.answer import badness_of, value_of
+from hvgui.gui.features.health.what_if.answer import badness_of
 from hvgui.gui.features.overview.top_line import assess as overview_verdicts
 from hvgui.gui.features.vms.import_vm.answer import forecast_brief
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
@@ -111,7 +111,7 @@ def test_forecast_what_if_and_overview_agree_on_a_drain(name: str, node: str, fu
     outcome = next(one for one in lab.what_if().outcomes if one.case.kind.value == "drain")
     placement = foretold.consequences.without(Aspect.N_MINUS_1, Aspect.CLIENTS)
     assert _troubles(Assessment(outcome.troubles)) == _troubles(placement)
-    assert value_of(outcome) is VerdictValue.AT_A_PRICE
+    assert outcome.value is VerdictValue.AT_A_PRICE
 
     after = _drained(name, node)
     after.run(seconds=1)  # The overview's performance data is of whole seconds, and so lacks the last VM to arrive.
@@ -134,7 +134,7 @@ def test_assessment_names_a_busy_node_and_a_site_whose_failure_is_not_survived()
 
 def _worst_value(report: WhatIfReport) -> VerdictValue:
     """Return the value of the scenario that What if shows first."""
-    return value_of(max(report.outcomes, key=badness_of))
+    return max(report.outcomes, key=badness_of).value
 
 
 def test_what_if_is_not_green_when_a_failure_overloads_a_node(capsys: pytest.CaptureFixture[str]) -> None:
@@ -625,4 +625,4 @@ def test_what_if_is_not_green_when_a_drain_interrupts_clients() -> None:
     quickly_moved = replace(record.vms[0], priority=Priority.LOW, clients=Clients(connections=5))
     lab = Lab(replace(record, vms=(quickly_moved, record.vms[1])))
     assert lab.forecast("drain-node", node="NODE1").consequences.about(Aspect.CLIENTS)
-    assert lab.what_if().warnings == ("A drain will interrupt the clients of VM00.",)
+    assert [text.partition(":")[0] for text in lab.what_if().warnings] == ["Clients of VM00 will notice a drain"]

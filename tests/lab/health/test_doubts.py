@@ -75,10 +75,9 @@ def test_cause_is_one_finding(key: str, read: Read) -> None:
 
 def test_cards_are_unknown_if_a_node_was_not_read(read: Read) -> None:
     cards = check_health(new_world(read(_unread).record())).cards
-    assert {(card.rating, card.answer, card.detail) for card in cards if card.key != "storage"} == {
-        (Rating.UNKNOWN, "Unknown", "HV3 couldn't be read")
-    }
-    assert {card.rating for card in cards} == {Rating.UNKNOWN}
+    assert {card.detail for card in cards if card.key != "storage"} == {"HV3 couldn't be read"}
+    # As in Plan maintenance, the blackouts of the VMs that were read come before what isn't known.
+    assert [card.rating for card in cards] == [Rating.UNKNOWN, Rating.UNKNOWN, Rating.WARNING, Rating.UNKNOWN]
 
 
 def test_pass_through_disk_is_only_doubted_without_a_cluster_disk(read: Read) -> None:

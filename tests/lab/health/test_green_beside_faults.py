@@ -118,11 +118,8 @@ def test_volume_of_a_pool_shows_no_access_and_no_leftovers_that_were_not_read(tm
     assert [part.label for part in parts if part.kind is SpacePartKind.NO_VM] == ["Unread files"]
 
 
-def test_window_has_the_unknown_patch_night_of_the_command_line(tmp_path: Path) -> None:
-    report = check_health(with_unread_node(tmp_path).world)
-    assert report.night_card is not None
-    assert report.night_card.answer == "Unknown"
-    assert report.shown_cards == report.cards
+def test_patch_night_is_not_green_beside_an_unread_node(tmp_path: Path) -> None:
+    assert check_health(with_unread_node(tmp_path).world).cards[2].rating is not Rating.GOOD
 
 
 def test_no_drive_failure_is_green_beside_an_offline_volume(tmp_path: Path) -> None:

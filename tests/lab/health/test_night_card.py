@@ -5,21 +5,9 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.results.maintenance_plan import FindingKind
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.blackout import LONG_BLACKOUT_SECONDS
+from hvgui.cluster.results.time_range import LONG_BLACKOUT_SECONDS
 from hvgui.lab.health.check import check_health
 from hvgui.lab.maintenance.patch_night import patch_night
-
-
-@pytest.mark.thorough
-@pytest.mark.parametrize(("nodes", "rating"), [(2, "warning"), (4, "good")])
-def test_card_has_the_color_of_the_plan(nodes, rating):
-    lab = Lab.new(nodes=nodes, vms=2)
-    for vm in list(lab.vms):
-        lab.ask("set-failover-policy", vm=vm, priority="medium")
-    card = next(card for card in lab.health().cards if card.key == "patch-night")
-    assert card.rating == rating
-    has_warning = any(finding.rating == "warning" for finding in lab.plan_maintenance().findings)
-    assert has_warning == (rating == "warning")
 
 
 def test_long_blackout_is_amber_in_a_night_although_connections_survive():
@@ -32,11 +20,11 @@ def test_long_blackout_is_amber_in_a_night_although_connections_survive():
 
 
 def _shown_card(lab):
-    return next(card for card in check_health(lab.world).shown_cards if card.key == "patch-night")
+    return next(card for card in check_health(lab.world).cards if card.key == "patch-night")
 
 
 @pytest.mark.thorough
-def test_window_shows_a_night_that_only_costs_redundancy_in_green():
+def test_night_that_only_costs_redundancy_is_green():
     lab = Lab.new(nodes=2, vms=2)
     for vm in list(lab.vms):
         lab.ask("set-failover-policy", vm=vm, priority="medium")
@@ -58,7 +46,6 @@ def test_night_of_a_list_of_vms_is_unknown_because_its_one_node_is_a_guess(tmp_p
     path = tmp_path / "list.json"
     path.write_text('[{"Name": "A", "MemoryStartup": 4294967296, "State": "Running"}]', encoding="utf-8")
     report = check_health(Lab.load(path).world)
-    for cards in (report.cards, report.shown_cards):
-        (card,) = (card for card in cards if card.key == "patch-night")
-        assert (card.rating, card.answer) == (Rating.UNKNOWN, "Unknown")
+    (card,) = (card for card in report.cards if card.key == "patch-night")
+    assert (card.rating, card.answer) == (Rating.UNKNOWN, "Unknown")
     assert report.finding("patch-night:stops") is None

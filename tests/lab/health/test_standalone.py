@@ -35,7 +35,7 @@ def test_sound_host_passes_without_a_check_of_clusters(monkeypatch: pytest.Monke
         monkeypatch.setattr(f"hvgui.lab.health.check.{finder}", lambda *_: pytest.fail("It was asked."))
     report = check_health(new_world(host_record(), 1))
     assert (report.findings, report.rating, report.node_failure) == ((), Rating.GOOD, None)
-    assert [card.key for card in report.shown_cards if card.rating is Rating.GOOD] == ["memory", "drives", "restart"]
+    assert [card.key for card in report.cards if card.rating is Rating.GOOD] == ["memory", "drives", "restart"]
 
 
 def test_half_read_host_has_checked_none_of_its_questions() -> None:

@@ -138,8 +138,9 @@ def test_drain_and_higher_load_are_only_green_if_the_nodes_were_read(is_read: bo
     for case in (WhatIfCase(WhatIfKind.DRAIN, (NodeId(0),)), WhatIfCase(WhatIfKind.LOAD, load_factor=1.2)):
         outcome = with_verdict(FailureVerdicts(world.cluster), run_trial(world, case))
         brief = case_brief(outcome, world.cluster)
-        assert (brief.rating is Rating.UNKNOWN) is not is_read
-        assert ("memory of N2" in brief.outcome) is not is_read
+        # Known harm comes before what isn't known.
+        assert brief.rating is (Rating.WARNING if outcome.harm.vms else Rating.GOOD if is_read else Rating.UNKNOWN)
+        assert ("memory of N2" in brief.text) is not is_read
 
 
 @pytest.mark.thorough

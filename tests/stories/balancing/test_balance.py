@@ -312,7 +312,7 @@ def test_skip_ahead_begins_each_round_right_after_the_one_before(story_of, tmp_p
     story = story_of(barely_read_record(tmp_path))
     story.dialog.form.toggle_emptied(NodeId(0))
     story.until(lambda: not story.job.draft.is_checking and story.job.draft.rounds > 1)
-    assert "may notice\nThe longest blackout is 1 to " in story.answer
+    assert "may notice\nThe longest blackout is up to " in story.answer
     plan = story.job.draft.plan
     story.start()
     story.dialog.buttons.skip.click()

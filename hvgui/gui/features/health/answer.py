@@ -49,7 +49,7 @@ def _without_urgent_findings(report: HealthReport) -> Brief:
     coverage = ""
     if count := len(report.not_checked):
         coverage = counted(count, "{count} item wasn't checked.", "{count} items weren't checked.")
-    troubled_cards = [card for card in report.shown_cards if card.rating.is_trouble]
+    troubled_cards = [card for card in report.cards if card.rating.is_trouble]
     if not troubled_cards:
         return Brief(verdict.removesuffix("."), report.rating, outcome=coverage, figures=_figures(report))
     worst = max(troubled_cards, key=lambda card: card.rating.rank)

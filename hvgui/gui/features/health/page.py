@@ -119,7 +119,7 @@ class HealthPage(QWidget):
         report = self._monitor.report
         cluster = self._bridge.cluster
         is_imported = bool(cluster.readings.by_date)
-        self.cards.show_cards(() if report is None else report.shown_cards)
+        self.cards.show_cards(() if report is None else report.cards)
         self._mark_parts()
         self.list.why_not = reason_of(self._bridge.timeline)
         self.list.refresh()

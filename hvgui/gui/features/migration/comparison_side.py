@@ -8,22 +8,25 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 import numpy as np
+from msgspec.structs import replace
 from PySide6.QtCore import QSignalBlocker, Signal
 from PySide6.QtWidgets import QComboBox, QFrame, QGridLayout, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
-from hvgui.cluster.results.brief import Brief, as_sentence
+from hvgui.cluster.results.brief import Brief, as_sentence, extended
+from hvgui.cluster.results.harm import NO_HARM, Harm
+from hvgui.cluster.results.harm_answer import at_most_amber, clients_brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.blackout import may_hide_losses, notice_verb
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.gui.features.migration.migrate.sentences import rating_of
 from hvgui.gui.graphs.axes import AxisScale, Clock, Quantity, Ticks, scale_for, time_ticks
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
@@ -46,6 +49,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, progress_bar, vbox
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.lab.messages.frames import Forecast
+from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -64,24 +68,17 @@ class ShownMigration:
     is_rough: bool = False
     """Whether it's a forecast for a real cluster, which isn't known to the millisecond."""
     time_range: TimeRange | None = None
-    is_memory_unread: bool = False
-    """A forecast whose speeds are all known has no range that would say so."""
-
-    @property
-    def is_assumed(self) -> bool:
-        """Whether it's a forecast for a VM whose memory is made up."""
-        return self.is_memory_unread or (self.time_range is not None and self.time_range.is_assumed)
-
-    @property
-    def may_hide_losses(self) -> bool:
-        """Whether clients may lose more than they did in the simulation."""
-        return may_hide_losses(self.series.blackout_seconds, self.time_range)
+    is_assumed: bool = False
+    """Whether it's a forecast for a VM whose memory is made up."""
+    harm: Harm = NO_HARM
+    """That of a forecast."""
+    recorded: Task | None = None
 
     @property
     def blackout_text(self) -> str:
         """How long the VM is paused."""
         text = blackout_text(self.series.blackout_seconds, self.time_range, is_real=self.is_rough)
-        return marked(text, self.is_memory_unread and self.time_range is None)
+        return marked(text, self.is_assumed and self.time_range is None)
 
     @property
     def duration_text(self) -> str:
@@ -91,7 +88,7 @@ class ShownMigration:
         if self.series.kind is TaskKind.QUICK_MIGRATION and self.is_rough:
             return self.blackout_text.removeprefix("about ")  # It's rounded up, and mustn't outlast the migration.
         seconds = self.series.result.duration_seconds if self.series.result else 0.0
-        return marked(format_seconds(seconds), self.is_memory_unread)
+        return marked(format_seconds(seconds), self.is_assumed)
 
     @property
     def end_seconds(self) -> float:
@@ -193,7 +190,7 @@ class MigrationFigures(QWidget):
         if migration is not None and result is not None:
             times = (migration.blackout_text.removeprefix("about "), migration.duration_text)
             lost = f"{result.connections_lost:,}"
-            if migration.may_hide_losses and not result.connections_lost:
+            if migration.harm.may_hide_losses:
                 lost = tr("Unknown")
             elif not is_counted:
                 lost = tr("All") if result.connections_lost else tr("None")
@@ -290,9 +287,10 @@ class ComparisonSide(QFrame):
             return None
         series = series.shifted(-series.start_seconds)
         vm = self._bridge.cluster.vms.get(self._vm)
-        shown = ShownMigration(series, is_rough=is_imported(self._bridge.cluster), time_range=self.forecast.time_range)
+        is_rough = is_imported(self._bridge.cluster)
+        shown = ShownMigration(series, is_rough=is_rough, time_range=self.forecast.time_range, harm=self.forecast.harm)
         if vm is not None and rests_on_stand_in(self._bridge.cluster, vm, Input.VM_MEMORY):
-            shown = dataclasses.replace(shown, is_memory_unread=True)
+            shown = dataclasses.replace(shown, is_assumed=True)
         if vm is None or vm.clients.video is None:
             return shown
         buffer, stalls = forecast_stream(series, vm.clients.video.buffer_seconds)
@@ -309,7 +307,7 @@ class ComparisonSide(QFrame):
         series = series_of_ended(task, recording, marks, self._bridge.cluster.profile.timings)
         length = (series.end_seconds - series.start_seconds) * ROOM_BEHIND + series.stall_seconds
         stream = recorded_stream(track, series, length) if track is not None else (EMPTY_LINE, ())
-        return ShownMigration(series.shifted(-series.start_seconds), *stream)
+        return ShownMigration(series.shifted(-series.start_seconds), *stream, recorded=task)
 
     def draw(self, migration: ShownMigration | None, both: Sequence[ShownMigration]) -> None:
         """Draw a migration on scales that hold those of both sides."""
@@ -350,31 +348,33 @@ def _verdict(migration: ShownMigration, *, has_video: bool, is_counted: bool, kn
     result = migration.series.result
     if result is None:
         return Brief(tr("The migration didn't finish."), Rating.BAD)
+    answer = clients_brief(migration.harm, is_real=migration.is_rough, knows_clients=knows_clients)
+    if migration.recorded is not None:
+        rating = rating_of(migration.recorded)
+        answer = Brief(tr("Clients didn't notice" if rating is Rating.GOOD else "Clients noticed"), rating)
+    outcome = as_sentence(capitalized(_clients_text(migration, result, has_video=has_video, is_counted=is_counted)))
     if migration.is_assumed:
-        return Brief(tr("Effect on clients unknown"), Rating.UNKNOWN, outcome=tr("The memory wasn't read."))
-    clients = _clients_text(migration, result, has_video=has_video, is_counted=is_counted)
-    has_losses = bool(result.streams_stalled or result.connections_lost)
-    verb = notice_verb(result.blackout_seconds, migration.time_range, migration.series.kind, is_noticed=has_losses)
-    if not verb and migration.is_rough:
-        return Brief(tr("Clients shouldn't notice" if knows_clients else "The blackout should be short"), Rating.GOOD)
-    outcome = as_sentence(clients[:1].upper() + clients[1:])
-    if not verb:
-        return Brief(tr("Clients don't notice"), Rating.GOOD, outcome=outcome)
-    if not has_losses:
-        outcome = tr("The blackout is {pause}. {clients}", pause=migration.blackout_text, clients=outcome).strip()
-    return Brief(tr("Clients may notice" if verb == "may" else "Clients notice"), Rating.WARNING, outcome=outcome)
+        outcome = tr("The memory wasn't read.")
+    elif answer.rating is Rating.GOOD and migration.is_rough:
+        outcome = ""
+    if answer.rating is Rating.WARNING and migration.harm.risks:
+        outcome = migration.harm.risks[0].text  # A side has no list of remarks.
+    return at_most_amber(extended(replace(answer, outcome=outcome), migration.harm.caveats))
 
 
 def _clients_text(migration: ShownMigration, result: MigrationResult, *, has_video: bool, is_counted: bool) -> str:
     """Name what clients lose, and what they keep if that is certain."""
+    is_certain = not migration.harm.may_hide_losses
     parts = []
     if result.streams_stalled:
         parts.append(tr("the video stalls for {length}", length=format_seconds(result.stall_seconds)))
-    elif has_video and not migration.may_hide_losses:
+    elif has_video and is_certain:
         parts.append(tr("the video keeps playing"))
-    if result.connections_lost:
+    if result.connections_lost and is_certain:
         parts.append(connections_lost_text(result.connections_lost, is_counted=is_counted))
-    elif not migration.may_hide_losses:
+    elif result.connections_lost:
+        parts.append(tr("connections may be lost"))
+    elif is_certain:
         parts.append(tr("no connections lost"))
     return ", ".join(parts)
 

@@ -9,25 +9,25 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import is_blackout_unknown, notice_verb
+from hvgui.cluster.results.brief import Brief, Remark, as_sentence, extended
+from hvgui.cluster.results.harm_answer import at_most_amber, clients_brief, remarks_on_job
+from hvgui.cluster.results.rating import Rating, worst_rating
+from hvgui.cluster.results.time_range import blackout_text, duration_text
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace, room_limit
 from hvgui.cluster.values.ids import VmId, VolumeId
-from hvgui.cluster.values.units import format_compared_bytes, format_seconds
+from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.gui.cards.picture import DropOffer
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.clients import will_be_lost_text
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.forecasts.finding_remarks import caveats_of
 from hvgui.lab.messages.frames import Forecast
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.problems import Problem, blockers, capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
@@ -64,7 +64,8 @@ def plan_drop(cluster: Cluster, vms: tuple[VmId, ...], target: Ref) -> DropPlan:
     else:
         free_bytes = room_limit(cluster, StoragePlace(VolumeId(target.number)))
     requests: dict[VmId, Request] = {}
-    reason = note = ""
+    reason = ""
+    warnings: list[Problem] = []
     for vm in moving:
         request = _request(vm, target)
         problems = request.check(cluster)
@@ -82,14 +83,14 @@ def plan_drop(cluster: Cluster, vms: tuple[VmId, ...], target: Ref) -> DropPlan:
             requests[vm.id] = request
             if free_bytes is not None:
                 free_bytes -= needed
-            if problems and not note:
-                note = problems[0].message
+            warnings += (replace(problem, remedy="") for problem in problems)  # A card has little room.
+    note = at_most_amber(extended(Brief("", Rating.GOOD), caveats_of(warnings)))
     offer = _offer(moving, len(requests), reason, note, is_node=is_node)
     return DropPlan(tuple(requests), tuple(requests.values()), offer)
 
 
-def _offer(moving: list[VirtualMachine], accepted: int, reason: str, note: str, *, is_node: bool) -> DropOffer:
-    """Word a target's answer. `reason`: why it refuses a VM. `note`: a warning about one that it accepts."""
+def _offer(moving: list[VirtualMachine], accepted: int, reason: str, note: Brief, *, is_node: bool) -> DropOffer:
+    """Word a target's answer. `reason`: why it refuses a VM. `note`: the worst warning on those that it accepts."""
     subject = moving[0].name
     if len(moving) > 1:
         subject = counted(len(moving), "{count} VM", "{count} VMs")
@@ -99,8 +100,7 @@ def _offer(moving: list[VirtualMachine], accepted: int, reason: str, note: str, 
     if reason:
         subject = tr("{able} of {what}", able=accepted, what=subject)
     headline = "Can host {what}" if is_node else "Can store {what}"
-    tone = Rating.WARNING if reason or note else Rating.GOOD
-    return DropOffer(tone, tr(headline, what=subject), reason or note)
+    return DropOffer(Rating.WARNING if reason else note.rating, tr(headline, what=subject), reason or note.sentence)
 
 
 def _is_on_target(vm: VirtualMachine, target: Ref) -> bool:
@@ -128,35 +128,22 @@ def with_forecast(offer: DropOffer, forecast: Forecast, *, is_real: bool = False
     blackout = max((result.blackout_seconds for result in results), default=0.0)
     if forecast.blackout_seconds is not None:
         blackout = forecast.blackout_seconds.middle
-    takes = format_seconds(forecast.duration_seconds.middle)
-    if forecast.time_range is not None:
-        takes = forecast.time_range.text
     text = tr(
-        "About {time}, blackout {blackout}." if blackout else "About {time}.",
-        time=takes,
+        "{time}, blackout {blackout}." if blackout else "{time}.",
+        time=capitalized(duration_text(forecast.duration_seconds.middle, forecast.time_range)),
         blackout=blackout_text(blackout, forecast.time_range, is_real=is_real),
     )
-    lost = max(forecast.connections_lost, sum(result.connections_lost for result in results))
-    kind = next((task.kind for task in forecast.tasks), TaskKind.LIVE_MIGRATION)
-    verb = notice_verb(blackout, forecast.time_range, kind)
-    tone = offer.tone
-    harm = ""
-    if is_blackout_unknown(forecast.time_range, kind):
-        text = tr("The blackout isn't known, because the memory wasn't read.")
-        if tone is Rating.GOOD:
-            tone = Rating.UNKNOWN
-    elif lost and is_simulated():
-        harm = will_be_lost_text(lost, is_counted=not is_real)
-    elif forecast.streams_stalled:
-        harm = tr("The video stream will stall.")
-    elif verb == "may":
-        harm = tr("Clients may notice.")
-    elif verb:
-        harm = tr("That blackout is long.")
-    harm = f"{harm} {forecast.consequences.warning}".strip()
-    if harm:
-        tone = Rating.WARNING
-    return DropOffer(tone, offer.headline, " ".join(filter(None, (text, harm, offer.detail))))
+    answer = clients_brief(forecast.harm, is_real=is_real, knows_clients=is_simulated(), names_vms=len(results) > 1)
+    remarks = [*answer.remarks, *remarks_on_job(forecast.consequences)]
+    if answer.rating is not Rating.GOOD:
+        remarks.insert(0, Remark(answer.rating, as_sentence(answer.sentence)))
+    if forecast.harm.unjudged:
+        text = tr("The memory wasn't read.")
+    # Lost redundancy is only a note.
+    ratings = (remark.rating for remark in remarks if remark.rating is not Rating.IN_PROGRESS)
+    tone = worst_rating(Rating(offer.tone), *ratings)
+    texts = (text, *(remark.text for remark in remarks), offer.detail)
+    return DropOffer(tone, offer.headline, " ".join(filter(None, texts)))
 
 
 class DropOffers(QObject):

@@ -12,13 +12,6 @@ def connections_lost_text(count: int, *, is_counted: bool) -> str:
     return counted(count, "{count} connection lost", "{count} connections lost")
 
 
-def will_be_lost_text(count: int, *, is_counted: bool) -> str:
-    """Return a sentence for a forecast."""
-    if not is_counted:
-        return tr("Clients will lose their connections.")
-    return counted(count, "{count} connection will be lost.", "{count} connections will be lost.")
-
-
 def were_lost_text(count: int, *, is_counted: bool) -> str:
     """Return a sentence for a result."""
     if not is_counted:

@@ -11,7 +11,7 @@ from hvgui.cluster.records.settings import NodeOutcome, PlanStep
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import NEUTRAL
-from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -22,7 +22,6 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.objects import place_ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr, vm_count_text
-from hvgui.lab.incidents.incident_log import is_noticed
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_name
 
@@ -120,21 +119,16 @@ def what_was_interrupted(cluster: Cluster, moves: Sequence[Task]) -> Iterator[st
     stopped = {vm for turn in cluster.maintenance.turns for vm in turn.stopped}
     moves = [task for task in moves if task.vm in cluster.vms and task.vm not in stopped]
     paused = {task.vm for task in moves if task.kind is not TaskKind.LIVE_MIGRATION and cluster.vms[task.vm].is_running}
-    noticed = [task for task in moves if task.kind is TaskKind.LIVE_MIGRATION and is_noticed(cluster, task)]
-    stalled = {task.vm for task in noticed if task.result is not None and task.result.streams_stalled}
-    disconnected = {
-        task.vm for task in noticed if task.vm not in stalled or (task.result and task.result.connections_lost)
-    }
+    disconnected = {task.vm for task in moves if task.result and task.result.connections_lost} - paused
     blackouts: dict[VmId, float] = {}
     for task in moves:
         if task.result is not None:
             blackouts[task.vm] = max(task.result.blackout_seconds, blackouts.get(task.vm, 0.0))
-    waited = {vm for vm, seconds in blackouts.items() if is_long_blackout(seconds)} - paused - disconnected - stalled
+    waited = {task.vm for task in moves if is_noticed(task)} - paused - disconnected
     for vms, template in (
         (stopped & cluster.vms.keys(), "{names} had to be stopped."),
         (paused, "{names} had downtime of up to {span} while moving."),
         (disconnected, "Clients of {names} lost their connections in a blackout of up to {span}."),
-        (stalled, "The video of {names} stalled in a blackout of up to {span}."),
         (waited, "Clients of {names} noticed a blackout of up to {span}."),
     ):
         if vms:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from concurrent.futures import Future
-from functools import partial
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -348,19 +347,18 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     if forecast is None or not isinstance(proposal.request, LiveMigrate):
         return general
     # A migration is worded as in its dialog.
-    name_of = partial(vm_name, bridge.cluster)
     if proposal.companions:
         several = several_before(
             forecast.tasks,
             len(proposal.all_steps),
-            name_of,
+            forecast.harm,
             knows_clients=False,
             is_real=True,
             time_range=forecast.time_range,
         )
         return extended(several, general.reasons)
-    name = name_of(proposal.request.vm)
+    name = vm_name(bridge.cluster, proposal.request.vm)
     own = verdict_before(
         forecast, TaskKind.LIVE_MIGRATION, name, proposal.goal.target, knows_clients=False, is_real=True
     )
-    return with_remarks(replace(own, remarks=(), code=""), general.reasons)
+    return with_remarks(replace(own, remarks=()), general.reasons)

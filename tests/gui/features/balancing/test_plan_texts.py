@@ -107,14 +107,14 @@ def test_a_node_that_comes_into_service_is_no_difference(state_before: NodeState
         assert expected.differences(cluster) == (), "a VM may fail back to it"
 
 
-def test_second_line_has_the_n_minus_1_capacity_that_a_plan_costs(office_bridge: Bridge) -> None:
+def test_plan_that_costs_n_minus_1_capacity_leads_with_that(office_bridge: Bridge) -> None:
     cluster, plan = office_bridge.cluster, plan_over(office_bridge.cluster, left_out=0)
     rows = tuple(replace(row, covered_before=True, covered_after=row.node != 0) for row in plan.nodes)
     brief = rated(plan_brief(cluster, replace(plan, nodes=rows, score_before=0.2, score_after=0.3)), NO_HARM)
     name = cluster.nodes[NodeId(0)].name
-    assert brief.outcome == f"The cluster will no longer survive the failure of {name}."
+    assert brief.sentence == f"The cluster will no longer survive the failure of {name}."
     assert "The load will be less even." in brief.text
-    assert brief.rating is Rating.GOOD
+    assert brief.rating is Rating.WARNING
 
 
 @pytest.mark.parametrize("was_covered", [False, True])
@@ -124,6 +124,6 @@ def test_missing_capacity_says_whether_the_plan_costs_it(office_bridge: Bridge, 
     statement = Statement(Aspect.N_MINUS_1, Rating.BAD, "No N-1", "VM stays offline.", "Then VM stays offline.")
     plan = replace(plan, nodes=(first, *plan.nodes[1:]), assessment=Assessment((statement,), "no"))
     brief = plan_brief(office_bridge.cluster, plan)
-    assert brief.rating is Rating.GOOD
+    assert brief.rating is (Rating.WARNING if was_covered else Rating.GOOD)
     assert ("It has none without the plan either." in brief.text) is not was_covered
     assert "VM stays offline." in brief.text

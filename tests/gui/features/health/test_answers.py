@@ -46,7 +46,7 @@ def test_answer_is_not_green_if_only_the_lab_was_fixed():
 @pytest.mark.parametrize("rating", Rating)
 def test_health_claims_no_more_than_its_cards_and_its_coverage(rating):
     card = HealthCard("patch-night", "In a patch night", Rating.GOOD, "SQL01 is interrupted")
-    report = replace(_CLEAN, cards=(card,), night_card=replace(card, rating=rating), not_checked=("backups",))
+    report = replace(_CLEAN, cards=(replace(card, rating=rating),), not_checked=("backups",))
     brief = health_brief(report, is_outdated=False)
     assert (brief.rating is Rating.GOOD) is not rating.is_trouble
     assert (card.answer in brief.sentence) is rating.is_trouble

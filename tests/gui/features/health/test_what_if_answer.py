@@ -11,6 +11,8 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
@@ -43,11 +45,26 @@ def three_nodes() -> Cluster:
     ("outcome", "rating", "sentence"),
     [
         (WhatIfOutcome(DRAIN, (MOVED,)), Rating.GOOD, "If NODE1 is drained, its VMs move to other nodes unnoticed."),
-        (WhatIfOutcome(DRAIN, (LEFT,)), Rating.WARNING, "If NODE1 is drained, VM00 can't move."),
+        (WhatIfOutcome(DRAIN, (LEFT,), harm=Harm(fails=True)), Rating.BAD, "If NODE1 is drained, VM00 can't move."),
         (
-            WhatIfOutcome(DRAIN, (replace(MOVED, connections_lost=2),)),
+            WhatIfOutcome(DRAIN, (MOVED,), harm=Harm((VmHarm(VmId(0), "VM00", HarmKind.POSSIBLE_BLACKOUT, 0, 1.5),))),
             Rating.WARNING,
-            "If NODE1 is drained, the clients of VM00 notice it.",
+            "If NODE1 is drained, the clients of VM00 may notice.",
+        ),
+        (
+            WhatIfOutcome(DRAIN, (MOVED,), harm=Harm(caveats=(Remark(Rating.WARNING, "A port is closed."),))),
+            Rating.WARNING,
+            "If NODE1 is drained, a known fault puts it at risk. A port is closed.",
+        ),
+        (
+            WhatIfOutcome(DRAIN, (LEFT,), harm=Harm(is_complete=False)),
+            Rating.UNKNOWN,
+            "It isn't known what happens if NODE1 is drained.",
+        ),
+        (
+            WhatIfOutcome(DRAIN, refused="No other node is up.", harm=Harm(fails=True)),
+            Rating.BAD,
+            "NODE1 can't be drained. No other node is up.",
         ),
         (
             WhatIfOutcome(DRAIN, (replace(MOVED, is_cut_off=True),)),
@@ -107,7 +124,11 @@ def _crash(*reasons: Reason, fates: tuple[VmFate, ...] = (RESTARTED,)) -> WhatIf
             "If NODE1 is drained, its VMs move to other nodes unnoticed",
             "20 s in all, 1 VM moves",
         ),
-        (WhatIfOutcome(DRAIN, (LEFT,)), "If NODE1 is drained, VM00 can't move", "1 VM can't move"),
+        (
+            WhatIfOutcome(DRAIN, (LEFT,), harm=Harm(fails=True)),
+            "If NODE1 is drained, VM00 can't move",
+            "1 VM can't move",
+        ),
     ],
 )
 def test_figures_agree_with_the_headline(outcome: WhatIfOutcome, headline: str, figures: str) -> None:

@@ -124,11 +124,11 @@ def test_the_second_question_waits_for_the_first_answer(
     qtbot.waitUntil(lambda: len(session.forecasts) == 1)
     request, future = session.forecasts.pop()
     assert isinstance(request, QuickMigrate)
-    future.set_result(forecast_of(live_task(), tasks=(QUICK,)))
+    future.set_result(forecast_of(live_task(), tasks=(QUICK,), blackout_seconds=Span(40, 40, 40), connections_lost=4))
     bridge.tick()
     live, quick = dialog.sides
-    assert live.verdict == "Clients don't notice; The video keeps playing, no connections lost."
-    assert quick.verdict == "Clients notice; The video stalls for 38 s, 4 connections lost."
+    assert live.verdict == "Clients won't notice; The video keeps playing, no connections lost."
+    assert quick.verdict == "Clients will lose their connections; The video stalls for 38 s, 4 connections lost."
     assert dialog.answer.brief.sentence == "Live migration has the shorter blackout"
     assert dialog.answer.brief.figures_text == "120 ms live migration, 40 s quick migration"
     first, second = live.memory.drawing, quick.memory.drawing
@@ -171,7 +171,7 @@ def test_migrate_compare_and_a_drag_judge_the_slow_end_alike(context, blackout_s
     assert with_forecast(DropOffer(Rating.GOOD, "Can host VM00", ""), forecast, is_real=True).tone is rating
 
     is_promised = rating is Rating.GOOD
-    assert ("don't notice" in side.verdict) == is_promised
+    assert ("won't notice" in side.verdict) == is_promised
     for text in (side.verdict, side.figures.text()):
         assert ("no connections lost" in text) == is_promised
         assert ("keeps playing" in text) == is_promised
@@ -242,7 +242,7 @@ def test_forecast_for_a_real_cluster_promises_no_more_than_migrate(context):
 
 def test_unread_memory_gives_no_certain_blackout_even_without_a_range(context):
     known = side_with(context, forecast_of(live_task())).selected_migration()
-    unread = dataclasses.replace(known, is_rough=True, is_memory_unread=True)
+    unread = dataclasses.replace(known, is_rough=True, is_assumed=True)
     assert "assumed" in unread.blackout_text
     answer = compared("VM00", (known, unread))
     assert (answer.rating, answer.figures) == (Rating.UNKNOWN, ())

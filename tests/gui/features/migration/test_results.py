@@ -5,20 +5,21 @@ from __future__ import annotations
 import msgspec
 import pytest
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import MigrationResult, TaskKind, TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.migration.migrate.figures import (
-    centered_on,
     compare,
+    judged_on,
     span_text,
 )
 from hvgui.gui.features.migration.migrate.sentences import several_after, verdict_after, verdict_before
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.lab.messages.frames import Span
 from hvgui.requests.core.problems import warning
-from scripted_session import Script, forecast_of, live_task
+from scripted_session import Script, forecast_of, live_task, streaming_record
 
 LIVE, QUICK = TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION
 
@@ -97,7 +98,7 @@ def test_anti_affinity_is_warned_about_once() -> None:
 def test_loss_is_never_good_even_when_it_was_forecast(loss: dict[str, object]) -> None:
     fine = Script(live_task()).ended_task()
     task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, **loss))
-    assert verdict_before(centered_on(None, task, 120), LIVE, "VM", "N").rating.value == "warning"
+    assert verdict_before(judged_on(Cluster(streaming_record()), None, task), LIVE, "VM", "N").rating.value == "warning"
     assert verdict_after(task, "VM", "N").rating.value == "warning"
     assert several_after((fine, task), 2, str).rating.value == "warning"
     assert several_after((fine, fine), 2, str).rating.value == "good"
@@ -113,7 +114,9 @@ def test_clients_do_not_notice_a_short_pause_at_the_limit_of_passes() -> None:
 
 
 def test_loss_in_another_run_of_the_forecast_still_warns() -> None:
-    forecast = centered_on(forecast_of(live_task(), connections_lost=3), Script(live_task()).ended_task(), 12)
+    forecast = judged_on(
+        Cluster(streaming_record()), forecast_of(live_task(), connections_lost=3), Script(live_task()).ended_task()
+    )
     assert verdict_before(forecast, LIVE, "VM", "N").rating.value == "warning"
 
 

@@ -18,11 +18,12 @@ from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.balancing import dismissed_text, move_text, share_text, waiting_text
-from hvgui.gui.model.labels.remarks import remarks_of, remarks_on_many_moves
+from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.sentences import time_left_figures, with_moves
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.finding_remarks import caveats_of_many_moves
 from hvgui.requests.core.problems import blockers, vm_names
 
 _MAX_PROBLEMS = 50
@@ -38,7 +39,7 @@ def balance_answer(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
         brief = _after(job, moves)
     if not moves or (job.phase is JobPhase.DRAFTING and job.draft.is_checking):
         return brief
-    return with_moves(brief, moves, job.cluster, job.phase, knows_clients=job.backend.is_simulated)
+    return with_moves(brief, moves, job)
 
 
 def _before(job: BalanceJob) -> Brief:
@@ -53,7 +54,7 @@ def _before(job: BalanceJob) -> Brief:
     if draft.plan is None or draft.is_checking:
         return Brief(tr("Looking for migrations that would help..."))
     problems = blockers(draft.problems) or (*draft.problems, *draft.later_warnings)
-    remarks = remarks_on_many_moves(list(dict.fromkeys(problems))[:_MAX_PROBLEMS])
+    remarks = caveats_of_many_moves(list(dict.fromkeys(problems))[:_MAX_PROBLEMS])
     return extended(plan_brief(job.cluster, draft.plan), remarks)
 
 

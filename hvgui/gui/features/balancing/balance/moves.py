@@ -5,7 +5,6 @@ from __future__ import annotations
 from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.jobs.part import JobPart
@@ -33,7 +32,7 @@ def moves_of(job: BalanceJob) -> list[VmMove]:
 
 def _as_planned(job: BalanceJob, move: PlannedMove, start_ns: int) -> VmMove:
     end_ns = start_ns + nanoseconds(move.seconds)
-    expected = MoveCourse(start_ns, end_ns, move.blackout_seconds, is_long_blackout(move.blackout_seconds))
+    expected = MoveCourse(start_ns, end_ns, move.blackout_seconds)
     if move.task is not None:
         course = MoveCourse.of_task(move.task)
         expected = course.delayed(start_ns - course.start_ns)

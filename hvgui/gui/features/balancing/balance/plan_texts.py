@@ -10,7 +10,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance
 from hvgui.cluster.results.brief import WHY, Brief, Detail, Remark, extended, rests_on, sentences_of
-from hvgui.cluster.results.harm_answer import redundancy_note, remarks_on_job
+from hvgui.cluster.results.harm_answer import remarks_on_job
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.time_ranges import range_of_moves
@@ -84,9 +84,10 @@ def _with_moves(cluster: Cluster, plan: BalancePlan) -> Brief:
     if plan.policy is Policy.PACK:
         headline = counted(len(plan.emptied), "{count} node can be emptied", "{count} nodes can be emptied")
     price = _lost_cover_text(cluster, plan)
-    remarks = (redundancy_note(price),) if price else ()
+    # Unlike that of a drain, this loss has no end.
+    remarks = (Remark(Rating.WARNING, price),) if price else ()
     figures = (whole_time(plan.seconds, range_of_moves(cluster, plan.moves, plan.seconds)),)
-    return Brief(headline, Rating.GOOD, remarks, outcome=_gain_text(cluster, plan), figures=figures)
+    return extended(Brief(headline, Rating.GOOD, outcome=_gain_text(cluster, plan), figures=figures), remarks)
 
 
 def _without_moves(cluster: Cluster, plan: BalancePlan) -> Brief:

@@ -1,7 +1,6 @@
 """The answer for one case: how bad it is, its headline and quiet line, and its remarks.
 
-The failure of nodes or of a place has a verdict, whose words and color are shown as they are. Drains, drives and a
-higher load have none, and are judged here by the same four values.
+The outcome has the color. The failure of nodes or of a place has a verdict, whose words are shown as they are.
 """
 
 from __future__ import annotations
@@ -12,7 +11,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.brief import Brief, Detail, Remark, rests_on, sentences_of
+from hvgui.cluster.results.brief import Brief, Detail, Remark, as_sentence, rests_on, sentences_of
+from hvgui.cluster.results.harm_answer import led_by_harm
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.verdict import FailureVerdict, ReasonCode, VerdictValue
 from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome, WhatIfReport
@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.reports.what_if_report import fate_sentences, repair_text
 from hvgui.gui.features.health.what_if.cases import case_clause
-from hvgui.gui.features.health.what_if.figures import case_figures, offline_vms
+from hvgui.gui.features.health.what_if.figures import case_figures
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized, vm_names
@@ -42,35 +42,10 @@ _BY_HARM, _BY_REASONS = 0, 1
 """The two ways to sort cases of one rank. A verdict with reasons is worse, so the two are never compared further."""
 
 
-def value_of(outcome: WhatIfOutcome) -> VerdictValue:
-    """Return whether the cluster sustains a case. As in a verdict, only a no stands if facts weren't read."""
-    if outcome.verdict is not None:
-        return outcome.verdict.value
-    if outcome.refused:
-        return VerdictValue.UNKNOWN
-    if not outcome.is_survived:
-        return VerdictValue.NO
-    if outcome.doubt:
-        return VerdictValue.UNKNOWN
-    # Clients always notice a failure, but a drain is meant to pass unnoticed.
-    is_noticed = outcome.case.kind is WhatIfKind.DRAIN and outcome.clients > 0
-    has_price = outcome.stays_down or outcome.left_behind or outcome.troubles or not outcome.has_room_for_repair
-    if has_price or is_noticed:
-        return VerdictValue.AT_A_PRICE
-    return VerdictValue.YES
-
-
-def rating_of(outcome: WhatIfOutcome) -> Rating:
-    """Return the color of a case."""
-    if outcome.verdict is not None:
-        return outcome.verdict.rating
-    return value_of(outcome).rating
-
-
 def badness_of(outcome: WhatIfOutcome) -> tuple[float, ...]:
     """Return the key by which the worst case is the greatest. Verdicts keep the order that they have elsewhere."""
     verdict = outcome.verdict
-    rank = value_of(outcome).rank
+    rank = outcome.value.rank
     # The failure of one node comes before that of two which ends no worse, because it's more likely.
     is_single = len(outcome.case.nodes) == 1 and not outcome.case.kind.is_place
     if verdict is not None and verdict.reasons:
@@ -95,8 +70,10 @@ def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
 
 def case_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | None = None) -> Brief:
     """Return the answer. Its remarks have their own colors, and never change that of the verdict."""
-    rating = rating_of(outcome)
-    remarks = list(dict.fromkeys((*_further_reasons(outcome, cluster, rating), *_troubles(outcome), *_notes(outcome))))
+    rating = outcome.rating
+    caveats = sorted(outcome.harm.caveats, key=lambda caveat: not caveat.rating.is_trouble)
+    reasons = (*_further_reasons(outcome, cluster, rating), *_troubles(outcome), *caveats, *_notes(outcome))
+    remarks = list(dict.fromkeys(reasons))
     if outcome.verdict is not None:
         headline, quiet_line = _words_of_verdict(outcome, outcome.verdict, cluster, report)
     else:
@@ -122,7 +99,7 @@ def case_sentence(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     if outcome.verdict is not None:
         return failure_sentence(cluster, outcome.verdict)
     headline, reason = _words_of_trial(outcome, cluster)
-    if value_of(outcome) is VerdictValue.UNKNOWN:
+    if outcome.value is VerdictValue.UNKNOWN:
         return f"{headline}. {reason}"
     return f"{headline}."
 
@@ -132,7 +109,7 @@ def _words_of_verdict(
 ) -> tuple[str, str]:
     """Return the headline and the quiet line for the failure of nodes or of a place."""
     # The headline counts the same VMs as the figure, although a verdict leaves out those that aren't clustered.
-    headline = failure_headline(cluster, replace(verdict, offline=offline_vms(outcome) or verdict.offline))
+    headline = failure_headline(cluster, replace(verdict, offline=outcome.offline or verdict.offline))
     quiet_line = failure_reason(cluster, verdict)
     if verdict.reasons:
         return headline, quiet_line
@@ -142,6 +119,8 @@ def _words_of_verdict(
     else:
         headline = tr("If {case}, no VM has to restart", case=clause)
         quiet_line = tr("The cluster keeps quorum.")
+    if outcome.harm.risks:
+        return tr("{promise} if nothing prevents it", promise=headline), outcome.harm.risks[0].text
     is_single = outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1
     statement = report.node_failure if is_single and report and report.is_complete else None
     if statement is None or statement.reasons:
@@ -155,24 +134,25 @@ def _words_of_verdict(
 def _words_of_trial(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, str]:
     """Return the headline of a case without a verdict, and its reason if that isn't among the remarks."""
     clause = case_clause(outcome.case, cluster)
+    if outcome.refused and outcome.harm.fails:
+        return tr("{node} can't be drained", node=node_name(cluster, outcome.case.nodes[0])), outcome.refused
     if outcome.refused:
         return tr("The lab can't simulate that {case}", case=clause), outcome.refused
-    if value_of(outcome) is VerdictValue.UNKNOWN:
-        return tr("It isn't known what happens if {case}", case=clause), f"{capitalized(outcome.doubt)}."
-    if harm := _harm(outcome, cluster):
-        return tr("If {case}, {consequence}", case=clause, consequence=harm), ""
-    consequence = _price(outcome, cluster) or _good_end(outcome)
+    if outcome.value is VerdictValue.UNKNOWN:
+        return tr("It isn't known what happens if {case}", case=clause), as_sentence(capitalized(outcome.doubt))
+    harm = _harm(outcome, cluster) or _price_of_drain(outcome, cluster)
+    consequence = harm or _price(outcome, cluster) or _good_end(outcome)
     return tr("If {case}, {consequence}", case=clause, consequence=consequence), _reason_of_trial(outcome)
 
 
 def _reason_of_trial(outcome: WhatIfOutcome) -> str:
-    if outcome.case.kind is WhatIfKind.DRAIN and outcome.left_behind:
+    if outcome.harm.fails:
         return tr("The node won't be empty. Trying it shows why.")
+    if outcome.case.kind is not WhatIfKind.LOAD:
+        return ""
     if outcome.left_behind:
         return outcome.left_behind[0].why
-    if outcome.case.kind is WhatIfKind.LOAD and not outcome.troubles:
-        return tr("No node becomes overloaded.")
-    return ""
+    return "" if outcome.troubles else tr("No node becomes overloaded.")
 
 
 def _harm(outcome: WhatIfOutcome, cluster: Cluster) -> str:
@@ -188,13 +168,10 @@ def _harm(outcome: WhatIfOutcome, cluster: Cluster) -> str:
 
 
 def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
-    kind = outcome.case.kind
-    if outcome.left_behind and kind is WhatIfKind.LOAD:
+    if outcome.left_behind and outcome.case.kind is WhatIfKind.LOAD:
         singular = "{names} doesn't get enough processor time"
         plural = "{names} don't get enough processor time"
         return _about_vms(cluster, outcome.left_behind, singular, plural)
-    if outcome.left_behind:
-        return _about_vms(cluster, outcome.left_behind, "{names} can't move", "{names} can't move")
     if not outcome.has_room_for_repair:
         return tr("all volumes stay online, but there is no room to rebuild the drive")
     troubled = {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.PROCESSORS}
@@ -202,15 +179,24 @@ def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
         return _are_overloaded(cluster, nodes)
     if outcome.troubles:
         return tr("all VMs keep running, but there is a new problem")
-    noticed = [fate for fate in outcome.fates if fate.clients_notice and kind is WhatIfKind.DRAIN]
-    return _about_vms(cluster, noticed, "the clients of {names} notice it", "the clients of {names} notice it")
+    return ""
+
+
+def _price_of_drain(outcome: WhatIfOutcome, cluster: Cluster) -> str:
+    harm = outcome.harm
+    if harm.fails:
+        return _about_vms(cluster, outcome.left_behind, "{names} can't move", "{names} can't move")
+    if harm.vms:
+        headline = led_by_harm(Brief("", Rating.GOOD), harm).sentence
+        return headline.replace("Clients of", "the clients of", 1)
+    return tr("a known fault puts it at risk") if harm.risks else ""
 
 
 def _good_end(outcome: WhatIfOutcome) -> str:
     if outcome.case.kind is WhatIfKind.LOAD:
         return tr("every VM still gets enough processor time")
     if outcome.case.kind is WhatIfKind.DRAIN:
-        if outcome.fates:
+        if outcome.back_count:
             return tr("its VMs move to other nodes unnoticed")
         return tr("no VM has to move")
     if outcome.fates:
@@ -242,7 +228,9 @@ def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
         for reason in verdict.reasons[1:]:
             reason_rating = rating if reason.code.verdict is verdict.value else reason.code.verdict.rating
             yield Remark(reason_rating, reason_sentence(cluster, reason))
-    elif outcome.doubt and outcome.is_survived:
+    elif outcome.doubt and outcome.value is not VerdictValue.UNKNOWN:
+        yield Remark(Rating.UNKNOWN, tr("The result isn't certain, because {doubt}.", doubt=outcome.doubt))
+    elif outcome.doubt:
         harm = _harm(outcome, cluster) or _price(outcome, cluster)
         if harm:
             yield Remark(Rating.WARNING, tr("With the values that the lab assumes, {harm}.", harm=harm))

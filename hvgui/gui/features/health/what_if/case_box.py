@@ -11,7 +11,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome
-from hvgui.gui.features.health.what_if.answer import rating_of
 from hvgui.gui.features.health.what_if.cases import case_title
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
@@ -49,7 +48,7 @@ class CaseBox(ChoiceBox[WhatIfCase | None]):
     def show_outcomes(self, outcomes: Iterable[WhatIfOutcome]) -> None:
         """Give some cases the icon of their result."""
         for outcome in outcomes:
-            tone = rating_of(outcome)
+            tone = outcome.rating
             self._mark(self._rows[outcome.case], icon(TONE_ICONS[tone], tone), tr(_ACCESSIBLE_TEXTS[tone]))
 
     def _mark(self, row: int, drawing: QIcon, description: str) -> None:

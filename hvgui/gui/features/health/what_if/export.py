@@ -18,7 +18,7 @@ from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.cards.panels import page_color
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.health.what_if.answer import case_sentence, value_of
+from hvgui.gui.features.health.what_if.answer import case_sentence
 from hvgui.gui.features.health.what_if.cases import case_title
 from hvgui.gui.features.health.what_if.run import StudyRun
 from hvgui.gui.graphs.export import save_painting
@@ -36,8 +36,8 @@ from hvgui.requests.core.request import node_name
 _PICTURE_GAP = 8
 _FIELDS: Fields = {
     "case": lambda cluster, outcome: case_title(outcome.case, cluster),
-    "outcome": lambda _, outcome: value_of(outcome).value,
-    "stay_down": lambda _, outcome: str(len(outcome.stays_down)),
+    "outcome": lambda _, outcome: outcome.value.value,
+    "stay_down": lambda _, outcome: str(len(outcome.offline)),
     "longest_down_seconds": lambda _, outcome: f"{outcome.longest_down_seconds:.6g}",
     "left_behind": lambda _, outcome: str(len(outcome.left_behind)),
     "clients_notice": lambda _, outcome: str(outcome.clients),

@@ -11,9 +11,8 @@ from itertools import islice
 
 from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.verdict import OF_DOWN_VMS, VerdictValue
+from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
-from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.jobs.figures import whole_time
@@ -67,7 +66,7 @@ def _count(count: int, singular: str, plural: str, rating: Rating | None = None)
 
 
 def _harm(outcome: WhatIfOutcome, rating: Rating) -> Iterator[Figure]:
-    yield from _count(len(offline_vms(outcome)), "VM stays offline", "VMs stay offline", rating)
+    yield from _count(len(outcome.offline), "VM stays offline", "VMs stay offline", rating)
     yield from _count(len(outcome.cut_off), "VM loses its network", "VMs lose their network", rating)
     yield from _count(len(outcome.offline_volumes), "volume offline", "volumes offline", rating)
     left_count = len(outcome.left_behind)
@@ -77,18 +76,8 @@ def _harm(outcome: WhatIfOutcome, rating: Rating) -> Iterator[Figure]:
         yield from _count(left_count, "VM short of CPU", "VMs short of CPU", Rating.WARNING)
         yield from _count(len(outcome.overloaded), "node overloaded", "nodes overloaded", Rating.WARNING)
     elif outcome.case.kind is WhatIfKind.DRAIN:
-        yield from _count(left_count, "VM can't move", "VMs can't move", Rating.WARNING)
+        yield from _count(left_count, "VM can't move", "VMs can't move", rating if outcome.harm.fails else None)
         yield from _count(outcome.clients, "VM interrupted", "VMs interrupted", Rating.WARNING)
-
-
-def offline_vms(outcome: WhatIfOutcome) -> tuple[VmId, ...]:
-    """Return all VMs that stay offline. A trial leaves out those that were down before it, which the verdict names."""
-    offline = {fate.vm for fate in outcome.stays_down}
-    if outcome.verdict is not None:
-        for reason in outcome.verdict.reasons:
-            if reason.code in OF_DOWN_VMS:
-                offline.update(reason.vms)
-    return tuple(sorted(offline))
 
 
 def _course(outcome: WhatIfOutcome) -> Iterator[Figure]:
@@ -99,7 +88,7 @@ def _course(outcome: WhatIfOutcome) -> Iterator[Figure]:
         yield from _count(back_count, "VM moves", "VMs move")
     elif back_count:
         downtime = outcome.downtime_text(outcome.longest_down_seconds)
-        if offline_vms(outcome):
+        if outcome.offline:
             yield Figure(downtime, counted(back_count, "until {count} VM is back", "until {count} VMs are back"))
         else:
             yield Figure(downtime, tr("longest downtime"))

@@ -18,7 +18,7 @@ from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.rules.knowledge.figures import stand_in_note
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.health.what_if.answer import badness_of, case_brief, report_details, value_of
+from hvgui.gui.features.health.what_if.answer import badness_of, case_brief, report_details
 from hvgui.gui.features.health.what_if.cases import (
     CaseKind,
     cases_of_kind,
@@ -185,7 +185,7 @@ class WhatIfPanel(ScrollArea):
             # Of cases that are equally bad, the first is the one that the other places name.
             place = self.case_box.row_of(outcome.case)
             self._keys[outcome.case] = (self._node in outcome.case.nodes, *badness_of(outcome), -place)
-            self._values[value_of(outcome)] += 1
+            self._values[outcome.value] += 1
         self.case_box.show_outcomes(outcomes)
         self._show_case()
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import dataclasses
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
 from itertools import islice
 
 from msgspec.structs import replace
@@ -15,8 +14,10 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, Remark, brief_of, extended, rests_on
+from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in, with_mark
 from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
@@ -25,9 +26,9 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.migration.migrate import sentences
-from hvgui.gui.features.migration.migrate.figures import ForecastComparison, centered_on, compare, whole_seconds
+from hvgui.gui.features.migration.migrate.figures import ForecastComparison, compare, judged_on, whole_seconds
 from hvgui.gui.features.migration.migrate.job import MigrateJob
-from hvgui.gui.features.migration.migrate.sentences import CLIENTS_NOTICE, with_remarks
+from hvgui.gui.features.migration.migrate.sentences import with_remarks
 from hvgui.gui.features.migration.migrate.speed import has_assumed_link, speed_text
 from hvgui.gui.jobs.figures import speed, time_left
 from hvgui.gui.jobs.part import JobPart
@@ -137,11 +138,10 @@ def _forecast_of_several(job: MigrateJob) -> Brief:
     tasks = tuple(job.expected_tasks.values())
     count = len(job.draft.requests)
     if len(tasks) >= count:
-        name_of = partial(vm_name, job.cluster)
         return sentences.several_before(
             tasks,
             job.due_count,
-            name_of,
+            harm_of_moves(job.cluster, tasks),
             knows_clients=job.backend.is_simulated,
             is_real=is_imported(job.cluster),
             time_range=job.time_range,
@@ -234,7 +234,7 @@ def _of_one_sent(job: MigrateJob) -> Brief:
         return _with_marks(job, part, Brief(step, Rating.IN_PROGRESS, figures=_copying(job, part)))
     now_ns = job.bridge.time_ns
     end_ns = job_clock_of(job.bridge).end_ns([task.id]) or scene.end_ns(now_ns) or now_ns
-    forecast = centered_on(None, scene.expected, scene.vm.clients.connections)
+    forecast = judged_on(job.cluster, None, scene.expected)
     brief = sentences.verdict_during(task, forecast, part.vm_name, node, is_counted=is_counted)
     if forecast.result != "succeeded":
         return brief

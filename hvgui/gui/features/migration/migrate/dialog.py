@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QCheckBox, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE
 from hvgui.cluster.rules.calibration import accuracy_line
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
@@ -21,7 +22,6 @@ from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
 from hvgui.gui.features.migration.migrate.job import SOME_OF_THEM, MigrateJob
 from hvgui.gui.features.migration.migrate.page import MigratePage, title_of
 from hvgui.gui.features.migration.migrate.refused_plan import fix_of_tie, refusal_of
-from hvgui.gui.features.migration.migrate.sentences import CLIENTS_NOTICE
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_scene import MigrationScene

@@ -7,9 +7,10 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import may_hide_losses
+from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import Forecast, Span
@@ -35,7 +36,7 @@ def whole_number(value: float) -> str:
     return f"{value:,.0f}"
 
 
-def centered_on(forecast: Forecast | None, task: Task, connections: int) -> Forecast:
+def centered_on(forecast: Forecast | None, task: Task) -> Forecast:
     """Return the forecast with the values of the run that the graphs show, so that the text agrees with them.
 
     The ranges and losses of the other runs stay.
@@ -50,7 +51,6 @@ def centered_on(forecast: Forecast | None, task: Task, connections: int) -> Fore
             return Span(value, value, value)
         return Span(value, min(span.low, value), max(span.high, value))
 
-    lost = max(known.connections_lost, result.connections_lost)
     return replace(
         known,
         result="succeeded",
@@ -61,10 +61,17 @@ def centered_on(forecast: Forecast | None, task: Task, connections: int) -> Fore
         converges=result.converged,
         streams_stalled=max(known.streams_stalled, result.streams_stalled),
         stall_seconds=max(known.stall_seconds, result.stall_seconds),
-        connections_lost=lost,
-        connections_kept=max(0, connections - lost),
+        connections_lost=max(known.connections_lost, result.connections_lost),
         tasks=(task,),
     )
+
+
+def judged_on(cluster: Cluster, forecast: Forecast | None, task: Task) -> Forecast:
+    """Return `centered_on` with the harm of that run, or of another one if that is worse."""
+    harm = harm_of_moves(cluster, (task,))
+    if forecast is not None:
+        harm = harm.with_vms((*forecast.harm.vms, *harm.vms))
+    return replace(centered_on(forecast, task), harm=harm)
 
 
 def whole_seconds(task: Task) -> float:
@@ -115,10 +122,10 @@ def compare(
     # A result is a forecast without ranges, so that both can be read alike.
     actual = Forecast("", "")
     if task is not None:
-        actual = centered_on(None, task, 0)
+        actual = centered_on(None, task)
     if actual.result == "succeeded":
         # The lab's result is set beside the lab's own runs, and not beside what the real cluster may do.
-        expected = replace(expected, time_range=None)
+        expected = replace(expected, time_range=None, harm=actual.harm)
     duration, blackout = _times(expected, actual)
     lines = [duration]
     if kind is TaskKind.LIVE_MIGRATION:
@@ -170,23 +177,21 @@ def _loss(name: str, expected: str, actual: str, *, is_same: bool) -> ForecastCo
     return ForecastComparison(tr(name), expected or _NOT_KNOWN, actual)
 
 
-def _may_hide_losses(outcome: Forecast) -> bool:
-    return may_hide_losses(middle_of(outcome.blackout_seconds), outcome.time_range)
-
-
 def _stall_text(outcome: Forecast) -> str:
     if outcome.result != "succeeded":
         return ""
     if not outcome.streams_stalled:
-        return tr("unknown" if _may_hide_losses(outcome) else "none")
+        return tr("unknown" if outcome.harm.may_hide_losses else "none")
     return format_seconds(outcome.stall_seconds)
 
 
 def _lost_text(outcome: Forecast, *, is_counted: bool) -> str:
     if outcome.result != "succeeded":
         return ""
+    if outcome.harm.may_hide_losses:
+        return tr("unknown")
     if not outcome.connections_lost:
-        return tr("unknown" if _may_hide_losses(outcome) else "none lost")
+        return tr("none lost")
     if not is_counted:
         return tr("all lost")
     return tr("{count} lost", count=f"{outcome.connections_lost:,}")

@@ -13,7 +13,7 @@ from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.migrate.draft import MigrateDraft
-from hvgui.gui.features.migration.migrate.figures import centered_on
+from hvgui.gui.features.migration.migrate.figures import judged_on
 from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
 from hvgui.gui.features.migration.migrate.range_forecasts import RangeForecasts
 from hvgui.gui.features.migration.migrate.remedy_search import RemedySearch
@@ -308,7 +308,7 @@ class MigrateJob(Job[MigrateDraft]):
             ranges = self.ranges.of(self.draft.request_for(vm))
         if vm not in self.expected_tasks or vm not in self.cluster.vms:
             return ranges
-        return centered_on(ranges, self.expected_tasks[vm], self.cluster.vms[vm].clients.connections)
+        return judged_on(self.cluster, ranges, self.expected_tasks[vm])
 
     def scene(self) -> MigrationScene | None:
         """Return all that is known of the VM in view, or None if it was deleted."""

@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.results.brief import Brief, Figure, Remark, extended
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.results.time_range import is_long_blackout
 from hvgui.cluster.values.units import format_bytes, format_percent, format_seconds, in_seconds
 from hvgui.exchange.recording.happenings import FixedForecast, JobOutcome
 from hvgui.gui.features.migration.migrate.sentences import blackout_figure

@@ -9,33 +9,25 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.results.brief import Brief, Figure, Remark, as_sentence, brief_of, extended
-from hvgui.cluster.results.harm_answer import few_names
+from hvgui.cluster.results.harm import Harm
+from hvgui.cluster.results.harm_answer import clients_brief, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.results.time_range import REAL_BLACKOUT_SECONDS, TimeRange, blackout_text
-from hvgui.cluster.rules.blackout import (
-    clients_notice,
-    is_blackout_unknown,
-    is_long_blackout,
-    is_noticed,
-    notice_verb,
-)
+from hvgui.cluster.results.time_range import REAL_BLACKOUT_SECONDS, TimeRange, blackout_text, is_long_blackout
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.migration.migrate.figures import middle_of, whole_seconds
 from hvgui.gui.jobs.figures import whole_time
-from hvgui.gui.model.labels.clients import were_lost_text, will_be_lost_text
+from hvgui.gui.model.labels.clients import were_lost_text
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import TASK_STATES, first_names
 from hvgui.gui.model.migration import SWITCHING_OVER
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.forecasts.forecast_text import will_fail
+from hvgui.lab.forecasts.forecast_text import coming_losses, will_fail
 from hvgui.lab.messages.frames import Forecast
 
-CLIENTS_NOTICE = "clients-notice"
-"""The code of a forecast's sentence that says so. A remedy is searched for it."""
 _OUTRUNS_THE_LINK = "The blackout is long because the guest changes its memory faster than the passes can send it."
 
-_WILL_LOSE_CONNECTIONS = "Clients will lose their connections"
 _LONGEST = "longest blackout"
 _STEP_HEADLINES = {
     Phase.SETUP: "Setting up on {node}",
@@ -57,20 +49,6 @@ def _forecast_blackout_text(
     if is_real and time_range is None and seconds >= REAL_BLACKOUT_SECONDS:
         return f"about {format_time_left(min(math.ceil(seconds), in_all_seconds))}"
     return blackout_text(seconds, time_range, is_real=is_real)
-
-
-def _led_by_lost_connections(answer: Brief, headline: str) -> Brief:
-    """That is worse than being noticed. A finding that adds their number stays."""
-    remarks = tuple(remark for remark in answer.remarks if remark.text != as_sentence(headline))
-    return replace(answer, sentence=headline, remarks=remarks)
-
-
-def _harmless_headline(*, is_unknown: bool, knows_clients: bool, is_real: bool) -> str:
-    if is_unknown:
-        return tr("The blackout isn't known")
-    if not knows_clients:
-        return tr("The blackout should be short")
-    return tr("Clients shouldn't notice" if is_real else "Clients won't notice")
 
 
 def with_remarks(brief: Brief, remarks: Iterable[Remark]) -> Brief:
@@ -103,7 +81,7 @@ def verdict_before(
     is_real: bool = False,
     is_counted: bool = True,
 ) -> Brief:
-    """Describe what will happen. Nothing measures the clients of a followed cluster."""
+    """Word the forecast's harm. Its caller adds the caveats. Nothing measures the clients of a followed cluster."""
     if forecast.result in ("failed", "refused"):
         return Brief(will_fail(forecast.message), Rating.BAD)
     if forecast.result == "unfinished":
@@ -112,49 +90,21 @@ def verdict_before(
     blackout_seconds = middle_of(forecast.blackout_seconds)
     in_all_seconds = middle_of(forecast.duration_seconds)
     time = whole_time(in_all_seconds, forecast.time_range)
-    is_unknown = is_blackout_unknown(forecast.time_range, kind)
-    will_be_noticed = _will_be_noticed(forecast) and not is_unknown
-    if not blackout_seconds and not will_be_noticed:
+    harm = forecast.harm
+    if not blackout_seconds and not harm.vms:
         return Brief(tr("{vm} moves to {node}", vm=vm, node=node), Rating.GOOD, figures=(time,))
-    verb = notice_verb(blackout_seconds, forecast.time_range, kind, is_noticed=_will_be_noticed(forecast))
     blackout = _forecast_blackout_text(blackout_seconds, in_all_seconds, forecast.time_range, is_real=is_real)
-    figures = (time, blackout_figure(blackout, is_noticed=will_be_noticed or bool(verb)))
-    outcome = tr("{vm} moves to {node}.", vm=vm, node=node)
-    if will_be_noticed:
-        headline = "Clients will notice"
-        if verb == "may":
-            headline = "Clients may notice"
-        elif not knows_clients:
-            headline = "The blackout will be long"
-        losses = _coming_losses(forecast, kind, is_counted=is_counted and knows_clients)
-        answer = Brief(tr(headline), Rating.WARNING, losses, outcome=outcome, code=CLIENTS_NOTICE, figures=figures)
-        if losses and forecast.connections_lost and verb != "may":
-            answer = _led_by_lost_connections(answer, tr(_WILL_LOSE_CONNECTIONS))
-        return answer
-    if verb:
-        return Brief(tr("Clients may notice"), Rating.WARNING, outcome=outcome, figures=figures)
-    headline = _harmless_headline(is_unknown=is_unknown, knows_clients=knows_clients, is_real=is_real)
-    return Brief(headline, Rating.UNKNOWN if is_unknown else Rating.GOOD, outcome=outcome, figures=figures)
-
-
-def _will_be_noticed(forecast: Forecast) -> bool:
-    return clients_notice(middle_of(forecast.blackout_seconds), forecast.connections_lost, forecast.streams_stalled)
-
-
-def _coming_losses(forecast: Forecast, kind: TaskKind, *, is_counted: bool) -> tuple[Remark, ...]:
-    if forecast.time_range is not None and forecast.time_range.is_assumed:
-        return ()  # They would only describe the stand-in.
-    losses = []
-    if lost := forecast.connections_lost:
-        losses.append(will_be_lost_text(lost, is_counted=is_counted))
-    if forecast.streams_stalled and kind is TaskKind.MOVE:
-        losses.append(tr("The video will stop."))
-    elif forecast.streams_stalled:
-        losses.append(tr("The video will stall for {length}.", length=format_seconds(forecast.stall_seconds)))
+    answer = clients_brief(harm, is_real=is_real, knows_clients=knows_clients)
+    losses = coming_losses(forecast, kind, is_counted=is_counted and knows_clients)
     # Passes that stay above the threshold are harmless as long as the blackout is short.
-    if not forecast.converges and is_long_blackout(middle_of(forecast.blackout_seconds)):
+    if not forecast.converges and harm.vms and is_long_blackout(blackout_seconds):
         losses.append(tr(_OUTRUNS_THE_LINK))
-    return tuple(Remark(Rating.WARNING, loss) for loss in losses)
+    return replace(
+        answer,
+        remarks=tuple(Remark(Rating.WARNING, loss) for loss in losses if loss != as_sentence(answer.sentence)),
+        outcome=tr("{vm} moves to {node}.", vm=vm, node=node),
+        figures=(time, blackout_figure(blackout, is_noticed=bool(harm.vms))),
+    )
 
 
 def step_headline(task: Task, vm: str, node: str) -> str:
@@ -173,21 +123,14 @@ def step_headline(task: Task, vm: str, node: str) -> str:
 
 def verdict_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_counted: bool = True) -> Brief:
     """Describe the present step, and whether clients will notice. Its only figure is the blackout."""
+    answer = verdict_before(forecast, task.kind, vm, node, is_counted=is_counted)
     if forecast.result != "succeeded":
-        return verdict_before(forecast, task.kind, vm, node)
-    step = step_headline(task, vm, node)
-    blackout_seconds = middle_of(forecast.blackout_seconds)
-    will_be_noticed = _will_be_noticed(forecast)
-    figures = (blackout_figure(format_seconds(blackout_seconds), is_noticed=will_be_noticed),)
-    if will_be_noticed:
-        losses = _coming_losses(forecast, task.kind, is_counted=is_counted)
-        answer = Brief(tr("Clients will notice"), Rating.WARNING, losses, outcome=f"{step}.", figures=figures)
-        if losses and forecast.connections_lost:
-            return _led_by_lost_connections(answer, tr(_WILL_LOSE_CONNECTIONS))
         return answer
-    if not blackout_seconds:
-        return Brief(step, Rating.IN_PROGRESS)
-    return Brief(step, Rating.IN_PROGRESS, outcome=tr("Clients won't notice."), figures=figures)
+    step = step_headline(task, vm, node)
+    figures = answer.figures[1:]
+    if answer.rating is Rating.WARNING:
+        return replace(answer, outcome=f"{step}.", code="", figures=figures)
+    return Brief(step, Rating.IN_PROGRESS, outcome=as_sentence(answer.sentence) if figures else "", figures=figures)
 
 
 def verdict_after(task: Task, vm: str, node: str, *, is_counted: bool = True) -> Brief:
@@ -207,7 +150,10 @@ def verdict_after(task: Task, vm: str, node: str, *, is_counted: bool = True) ->
     answer = Brief(headline, rating_of(task), outcome=outcome, figures=tuple(figures))
     answer = with_remarks(answer, _past_losses(result, task.kind, is_counted=is_counted))
     if result.connections_lost:
-        return _led_by_lost_connections(answer, tr("Clients lost their connections"))
+        # That is worse than being noticed. A finding that adds their number stays.
+        headline = tr("Clients lost their connections")
+        remarks = tuple(remark for remark in answer.remarks if remark.text != as_sentence(headline))
+        return replace(answer, sentence=headline, remarks=remarks)
     return answer
 
 
@@ -242,9 +188,10 @@ class _Tally:
         first_ns = min((task.asked_ns for task in self.moved), default=0)
         last_ns = max((task.ended_ns or 0 for task in self.moved), default=0)
         self.seconds = in_seconds(last_ns - first_ns)
+        self.longest_seconds = max(map(_blackout_seconds, self.moved), default=0.0)
         self.values = {
             "vms": first_names([name_of(task.vm) for task in self.noticed]),
-            "blackout": format_seconds(max(map(_blackout_seconds, self.moved), default=0.0)),
+            "blackout": format_seconds(self.longest_seconds),
             "moved": len(self.moved),
             "count": count,
         }
@@ -256,46 +203,25 @@ def _blackout_seconds(task: Task) -> float:
     return task.result.blackout_seconds
 
 
-def _notice_verb(task: Task, time_range: TimeRange | None) -> str:
-    if time_range is not None:
-        # It's the range of all VMs. One whose memory wasn't read mustn't hide the blackouts of the others.
-        time_range = replace(time_range, is_assumed=False)
-    return notice_verb(_blackout_seconds(task), time_range, task.kind, is_noticed=is_noticed(task))
-
-
 def several_before(
     tasks: Sequence[Task],
     count: int,
-    name_of: Callable[[VmId], str],
+    harm: Harm,
     *,
     knows_clients: bool = True,
     is_real: bool = False,
     time_range: TimeRange | None = None,
 ) -> Brief:
-    """Summarize the forecast for `count` VMs. It leads with those whose clients will notice, the worst first."""
-    tally = _Tally(tasks, count, name_of)
+    """Summarize the forecast for `count` VMs. Its caller adds the caveats of the `harm`."""
+    tally = _Tally(tasks, count, str)
     failures = [Remark(rating_of(task), will_fail(task.message)) for task in tally.stayed]
     if not tally.moved:
         return brief_of(tr("No VM will be migrated."), Rating.UNKNOWN, failures)
-    longest_seconds = max(map(_blackout_seconds, tally.moved))
     outcome = tr("{moved} of {count} VMs will move.", **tally.values)
-    longest_first = sorted(tally.moved, key=_blackout_seconds, reverse=True)
-    noticed = [task for task in longest_first if _notice_verb(task, time_range)]
-    blackout = _forecast_blackout_text(longest_seconds, tally.seconds, time_range, is_real=is_real)
-    figures = (whole_time(tally.seconds, time_range), blackout_figure(blackout, _LONGEST, is_noticed=bool(noticed)))
-    if noticed:
-        verb = _notice_verb(noticed[0], time_range)
-        tally.values["vms"] = first_names([name_of(task.vm) for task in noticed])
-        template = "Clients of {vms} {verb} notice"
-        if verb == "will" and not knows_clients:
-            template = "{vms} will have a long blackout"
-        code = CLIENTS_NOTICE if tally.noticed else ""
-        brief = Brief(tr(template, verb=verb, **tally.values), Rating.WARNING, outcome=outcome, code=code)
-    else:
-        is_assumed = time_range is not None and time_range.is_assumed
-        headline = _harmless_headline(is_unknown=is_assumed, knows_clients=knows_clients, is_real=is_real)
-        brief = Brief(headline, Rating.UNKNOWN if is_assumed else Rating.GOOD, outcome=outcome)
-    return with_remarks(replace(brief, figures=figures), failures)
+    blackout = _forecast_blackout_text(tally.longest_seconds, tally.seconds, time_range, is_real=is_real)
+    figures = (whole_time(tally.seconds, time_range), blackout_figure(blackout, _LONGEST, is_noticed=bool(harm.vms)))
+    brief = clients_brief(harm, is_real=is_real, knows_clients=knows_clients, names_vms=True)
+    return with_remarks(replace(brief, outcome=outcome, figures=figures), failures)
 
 
 def troubles_so_far(tasks: Sequence[Task], name_of: Callable[[VmId], str]) -> list[Remark]:

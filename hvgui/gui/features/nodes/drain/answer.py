@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import (
+    PROMISE,
     WHY,
     Brief,
     Detail,
@@ -26,10 +27,9 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
 from hvgui.gui.features.nodes.drain.job import DrainJob, Goal, vms_concerned
-from hvgui.gui.jobs.answers import without_contradiction
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.labels.remarks import remarks_of, remarks_on_many_moves
+from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.measured import compared_with_forecast, silence_text
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.sentences import time_left_figures, with_moves
@@ -37,7 +37,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.drains import drain_uncertainties
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.lab.messages.measured_work import MeasuredDrain
-from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.problems import blockers
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 
@@ -80,11 +80,7 @@ def drain_answer(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
         return _before(job, moves)
     describe = _during if job.phase.is_active else _after
     refusals = [Remark(Rating.BAD if part.was_refused else NEUTRAL, part.refusal) for part in job.parts if part.refusal]
-    return _with_moves(extended(describe(job, moves), refusals), job, moves)
-
-
-def _with_moves(brief: Brief, job: DrainJob, moves: Sequence[VmMove]) -> Brief:
-    return with_moves(brief, moves, job.cluster, job.phase, knows_clients=job.backend.is_simulated)
+    return with_moves(extended(describe(job, moves), refusals), moves, job)
 
 
 # Before it is sent
@@ -104,22 +100,9 @@ def _before(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
     if preview.forecast is None or preview.forecast.brief is None:
         remarks = (*remarks_of((*preview.refusals, *warnings), preview.consequences), *notes)
         brief = extended(_outcome(job, preview, moves), remarks, (rests_on(preview.consequences),))
-        return _with_moves(brief, job, moves)
+        return with_moves(brief, moves, job)
     brief = _as_forecast(job, preview, preview.forecast.brief, moves)
-    notes += (remark for remark in _beside_forecast(job, warnings) if remark.text != brief.outcome)
-    promise = tr(_HEADLINES[job.goal].possible, nodes=names_of_nodes(job))
-    return _with_moves(without_contradiction(extended(brief, notes), promise), job, moves)
-
-
-def _beside_forecast(job: DrainJob, warnings: Sequence[Problem]) -> Iterator[Remark]:
-    """Yield the warnings of the checks. The simulation runs as if most of their causes weren't there."""
-    for remark in remarks_on_many_moves(warnings):
-        if remark.code == "cannot-leave":
-            continue  # The forecast names all VMs that stay, with the same reasons.
-        if remark.code == "not-clustered" and job.goal is not Goal.SHUT_DOWN:
-            yield replace(remark, rating=Rating.IN_PROGRESS)  # They keep running.
-        else:
-            yield remark
+    return with_moves(extended(brief, notes), moves, job)
 
 
 def _as_forecast(job: DrainJob, preview: Preview, told: Brief, moves: Sequence[VmMove]) -> Brief:
@@ -150,7 +133,9 @@ def _outcome(job: DrainJob, preview: Preview, moves: Sequence[VmMove]) -> Brief:
         headline = tr("Only {moving} of {count} VMs can move back", moving=moving, count=len(moves))
         return Brief(headline, Rating.WARNING, figures=figures)
     outcome = "" if moves else tr("No VM has to move.")
-    return Brief(tr(_HEADLINES[job.goal].possible, nodes=nodes), Rating.GOOD, outcome=outcome, figures=figures)
+    return Brief(
+        tr(_HEADLINES[job.goal].possible, nodes=nodes), Rating.GOOD, outcome=outcome, code=PROMISE, figures=figures
+    )
 
 
 def _doubts(job: DrainJob) -> list[Remark]:

@@ -11,7 +11,7 @@ from hvgui.cluster.records.snapshots import Snapshot, by_id, taken_text
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Brief, Figure, Remark, sentences_of
+from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, sentences_of
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -32,7 +32,6 @@ from hvgui.gui.features.vms.checkpoints.chain_picture import (
 from hvgui.gui.features.vms.checkpoints.growth_views import week_views
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
-from hvgui.gui.jobs.answers import without_contradiction
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.load_views import load_metrics, writing_views
@@ -253,11 +252,11 @@ class TakeCheckpointJob(CheckpointJob):
         """Whether the checkpoint can outgrow its volume, or that is nearly full already."""
         return bool(self._max_bytes and self._scarce_space_text(self._max_bytes))
 
+    promise_code = PROMISE
+
     def answer(self) -> Brief:
         """Only the forecast tells whether scarce space is a warning, or pauses a VM."""
         brief = super().answer()
-        if self.phase is JobPhase.DRAFTING and self.draft.requests:
-            brief = without_contradiction(brief, self.promise(""))
         if self.phase is JobPhase.DRAFTING and self.forecast.is_coming and brief.rating is Rating.WARNING:
             return replace(brief, rating=Rating.UNKNOWN)
         return brief
