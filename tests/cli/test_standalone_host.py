@@ -168,7 +168,7 @@ def test_vm_that_was_clustered_is_imported_without_a_role(tmp_path: Path) -> Non
     (vm,) = cluster.vms
     cluster.save(source)
     Lab.inventory(host_file(tmp_path)).save(host)
-    assert main(["export", str(source), vm.name, "--into", str(tmp_path)]) == 0
+    assert main(["export", str(source), vm.name, "--into", str(tmp_path), "--configuration-only"]) == 0
     assert main(["import", str(tmp_path / vm.name), str(host)]) == 0
     assert vm.highly_available
     assert not Lab.open(host).vms[vm.name].highly_available

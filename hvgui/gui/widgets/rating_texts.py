@@ -63,10 +63,11 @@ def why_html(cluster: Cluster, target: Target) -> str:
         return f"<p><b>{name}</b> &nbsp; <span style='color:{scheme.bad}'>{escape(head)}</span></p>{rules}"
     head = f"{escape(stars_text(target.stars))}, {escape(_policy(target))}"
     rows = "".join(_resource_html(left, decides=number == 0) for number, left in enumerate(target.lefts))
-    rating = target.node_failure.rating if target.node_failure else Rating.UNKNOWN
-    tint = scheme.of(rating)
-    sign = _SIGNS.get(rating, "&#9888;")
-    cover = f"<p><span style='color:{tint}'>{sign}</span> {escape(_failure_verdict(target))}</p>"
+    cover = ""
+    if target.node_failure is not None:
+        rating = target.node_failure.rating
+        sign = _SIGNS.get(rating, "&#9888;")
+        cover = f"<p><span style='color:{scheme.of(rating)}'>{sign}</span> {escape(_failure_verdict(target))}</p>"
     rules = "".join(_problem_html(problem) for problem in target.problems)
     return f"<p><b>{name}</b> &nbsp; {head}</p><table cellspacing='0' cellpadding='2'>{rows}</table>{cover}{rules}"
 

@@ -113,6 +113,8 @@ def host_room(cluster: Cluster, like: VmId | NewVmSize) -> VmRoom:
 def _counts(cluster: Cluster, size: NewVmSize) -> Iterator[tuple[int, LimitedBy, str]]:
     """Yield how many VMs each limit allows, with a sentence on it."""
     host = host_of(cluster)
+    if not host.is_up:
+        yield 0, LimitedBy.OTHER, f"{host.name} isn't running."
     rooms = [_room_for_new_disks(cluster, place) for place in _places(cluster)]
     known_rooms = [room_bytes for room_bytes in rooms if room_bytes is not None]
     if size.disk_bytes and rooms and len(known_rooms) == len(rooms):

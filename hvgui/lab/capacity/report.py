@@ -245,7 +245,7 @@ def _host_basis_lines(
     if room is not None:
         yield f"Assumed: each new VM has {room.size_text} and static memory."
         yield "New VMs go to the drives that have disks of VMs, until those are nearly full."
-    if any(has_assumed_reserve(node) for node in cluster.nodes.values()):
+    if not memory_doubts(cluster) and any(has_assumed_reserve(node) for node in cluster.nodes.values()):
         yield f"Assumed: the host keeps {HOST_RESERVE_FORMULA} for itself."
     yield from _stopped_vm_lines(cluster, ())
     yield "Not checked: processor, disk and network load."

@@ -26,7 +26,7 @@ from hvgui.cluster.records.gaps import FactGap, Question, Topic
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.results.verdict import Answer, StatedVerdict
 from hvgui.cluster.rules.knowledge.figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
@@ -392,8 +392,7 @@ class HostRatings:
                 warning("kept-apart", text, "Select a node without a common anti-affinity class."),
             )
             explanation += ", but it hosts a virtual machine with the same anti-affinity class"
-        after, verdicts = self._n_minus_1.verdicts_with(_moved_to(machine, node), node, leaves=leaves)
-        changed = self._n_minus_1.changes_in(verdicts)
+        node_failure, changed = self._failures_with(machine, node, leaves=leaves)
         uncovered = tuple(failing for failing, answer in changed.items() if answer == "no")
         if uncovered:
             stars -= COVER_STARS
@@ -431,8 +430,17 @@ class HostRatings:
             uncovered,
             policy=self.policy,
             is_cover_known="unknown" not in changed.values(),
-            node_failure=state_each_node(after, verdicts),
+            node_failure=node_failure,
         )
+
+    def _failures_with(
+        self, machine: VirtualMachine, node: NodeId, *, leaves: bool
+    ) -> tuple[StatedVerdict | None, Mapping[NodeId, Answer]]:
+        """Return the verdict on failures with the VM on a node, and the answers that change. A host has neither."""
+        if self._cluster.is_standalone:
+            return None, {}
+        after, verdicts = self._n_minus_1.verdicts_with(_moved_to(machine, node), node, leaves=leaves)
+        return state_each_node(after, verdicts), self._n_minus_1.changes_in(verdicts)
 
     # Remaining capacity
 

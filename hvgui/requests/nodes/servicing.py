@@ -84,8 +84,6 @@ class InstallUpdates(NodeRequest, frozen=True, tag="install-updates"):
         if cluster.is_standalone:
             return comment(f"Install {updates} on {name}, and restart it.")
         then = _last_step(cluster, self.node)
-        if cluster.is_standalone:
-            return comment(f"Install {updates} on {name}, and restart it.")
         return comment(f"Drain {name}, install {updates}, restart it, and {then}.")
 
 
@@ -171,6 +169,4 @@ class AddNodeMemory(NodeMemoryRequest, frozen=True, tag="add-node-memory"):
         if cluster.is_standalone:
             return comment(f"Shut down {name}, extend its memory to {size}, and start it.")
         then = _last_step(cluster, self.node)
-        if cluster.is_standalone:
-            return comment(f"Shut down {name}, extend its memory to {size}, and start it.")
         return comment(f"Drain {name} and shut it down. Extend its memory to {size}, start it, and {then}.")

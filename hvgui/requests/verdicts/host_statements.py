@@ -97,6 +97,8 @@ def _memory_verdict(cluster: Cluster) -> Statement:
     if gaps := memory_doubts(cluster):
         return _unknown(cluster, aspect, gaps[0])
     host = host_of(cluster)
+    if not host.is_up:
+        return _unknown_because(aspect, f"{host.name} isn't running.", "")
     free_bytes = max(0, cluster.free_bytes_on(host.id))
     # A VM that is starting has reserved its memory already.
     off = [vm for vm in cluster.vms.values() if vm.can_run and not vm.assigned_bytes and not _is_starting(cluster, vm)]
@@ -278,7 +280,7 @@ def _all_return(returning: Sequence[VirtualMachine]) -> Statement:
 
 
 def _is_meant_to_run(vm: VirtualMachine) -> bool:
-    return vm.state.holds_memory or vm.starts_again
+    return vm.state.holds_memory or vm.is_awaited
 
 
 def _starts_with_host(vm: VirtualMachine) -> bool:

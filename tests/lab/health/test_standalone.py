@@ -73,6 +73,15 @@ def test_card_names_the_vms_that_come_back_in_the_simulation(action: str, tmp_pa
     assert {vm.id for vm in lab.vms if vm.is_running} == promised
 
 
+def test_host_that_is_down_promises_no_room_and_still_names_what_comes_back(tmp_path: Path) -> None:
+    lab = Lab.inventory(host_file(tmp_path))
+    _, _, restart = lab.health().cards
+    lab.crash("MILL-HV1")
+    memory, _, restart_now = lab.health().cards
+    assert (memory.rating, restart_now) == ("unknown", restart)
+    assert lab.capacity(memory="1 GB").room.vms == 0
+
+
 def test_no_fault_of_a_host_is_worded_for_a_cluster() -> None:
     rules = (rule for check in checks_of(is_standalone=True) for rule in check.finds if isinstance(rule, FaultRule))
     for rule in rules:

@@ -11,9 +11,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
+from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.verdicts.host_statements import HOST_ASPECTS
-from one_host import half_read, host_record, server
+from one_host import desktop, half_read, host_record, server
 
 Json = dict[str, Any]
 
@@ -38,6 +39,20 @@ def test_sound_host_has_three_good_verdicts_and_none_on_failures() -> None:
 def test_half_read_host_has_no_good_verdict() -> None:
     assessment = assess(Cluster(host_record(half_read(server()))))
     assert [one.rating for one in assessment.statements] == [Rating.UNKNOWN] * 3
+
+
+def test_rating_of_a_host_has_no_verdict_on_failures() -> None:
+    cluster = Cluster(host_record())
+    stopped = next(vm for vm in cluster.vms.values() if not vm.is_running)
+    (target,) = HostRatings(cluster).for_start(stopped)
+    assert (target.is_suitable, target.node_failure, target.uncovered) == (True, None, ())
+
+
+def test_memory_of_a_desktop_is_unknown_unless_it_was_measured() -> None:
+    inventory = desktop()
+    assert verdict(inventory, Aspect.HOST_MEMORY)[0].rating is Rating.GOOD
+    del inventory["samples"]
+    assert verdict(inventory, Aspect.HOST_MEMORY)[0].rating is Rating.UNKNOWN
 
 
 def test_unread_vms_leave_all_verdicts_unknown() -> None:
