@@ -99,14 +99,17 @@ class ClusterBuilder:
 
     # VMs
 
-    def add_vm(self, vm: VirtualMachine) -> VirtualMachine:
-        """Add a VM and return it. If its state holds memory, it is as if it had been started on its owner."""
+    def add_vm(self, vm: VirtualMachine, assigned_bytes: int = 0) -> VirtualMachine:
+        """Add a VM and return it. If its state holds memory, it is as if it had been started on its owner.
+
+        `assigned_bytes`: what it holds by now, if that isn't its startup memory.
+        """
         if vm.state.holds_memory:
             processor = self.base.nodes[vm.owner].processor
             features = processor.features
             if vm.processor_compatibility:
                 features = seen_with_compatibility(features)
-            memory_bytes = vm.memory.settings.startup_bytes
+            memory_bytes = assigned_bytes or vm.memory.settings.startup_bytes
             vm = replace(vm, assigned_bytes=memory_bytes, seen_features=features, booted_vendor=processor.vendor)
         self.vms[vm.id] = vm
         return vm

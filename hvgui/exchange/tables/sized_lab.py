@@ -100,7 +100,7 @@ class _PlannedCluster:
     def record(self) -> ClusterRecord:
         """Assemble the whole cluster."""
         for place, vm in enumerate(self._sizing.vms):
-            self._cluster.add_vm(self._vm(place, vm))
+            self._cluster.add_vm(self._vm(place, vm), vm.memory_bytes)
         self._add_storage()
         if self._sizing.is_storage_assumed:
             self._findings.doubt(
@@ -179,6 +179,8 @@ class _PlannedCluster:
 
     def _guest(self, vm: ListedVm, *, runs: bool) -> tuple[GuestMemory, Load]:
         """Return the guest. Similar VMs share one memory description, which keeps a large cluster small."""
+        if vm.guest_memory is not None:
+            return vm.guest_memory, vm.load or assumed_load(KnownGuest(vm.memory_bytes, running=runs))
         busy = -1.0  # Unknown.
         if vm.cpu_load is not None:
             busy = round(vm.cpu_load.average, 2)

@@ -11,6 +11,7 @@ from typing import Literal, Protocol
 import msgspec
 
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.vm_settings import GuestMemory, Load
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.files.csv_files import NumberStyle, heading_key
@@ -460,6 +461,10 @@ class ListedVm(msgspec.Struct, frozen=True, gc=False):
     memory_load: MeasuredLoad | None = None
     """As a share of its memory (0..1)."""
     iops_load: MeasuredLoad | None = None
+    guest_memory: GuestMemory | None = None
+    """Its settings, Dynamic Memory too, and what its guest writes. `memory_bytes` is then what it holds now."""
+    load: Load | None = None
+    """The load that goes with `guest_memory`."""
 
     @property
     def runs(self) -> bool:

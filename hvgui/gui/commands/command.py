@@ -126,11 +126,15 @@ class Command(msgspec.Struct, frozen=True):
 
     Its requests never reach that cluster: they are forecast, and can be copied as PowerShell or rehearsed in a lab.
     """
+    on_host: Command | None = None
+    """The command that takes its place on a standalone host, under the same ID."""
     is_real_step: bool = False
     """Whether it leads to the confirmation of a step on a followed cluster. See `with_real_step`."""
 
     def as_offered(self, context: CommandContext) -> Command:
-        """Return the command itself, or what takes its place on the followed cluster that is shown."""
+        """Return the command itself, or what takes its place on the host or the followed cluster that is shown."""
+        if self.on_host is not None and context.has_lab and context.cluster.is_standalone:
+            return self.on_host
         if not isinstance(self.followed, Command) or not context.is_following:
             return self
         is_recording = context.bridge is not None and context.bridge.gate is None

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from hvgui.cluster.records.sources import Input
     from hvgui.cluster.releases.profiles import Transport
     from hvgui.exchange.findings import Finding
+    from hvgui.exchange.tables.host_as_cluster import HostAsCluster
     from hvgui.gui.commands.command import Command
     from hvgui.gui.model.bridge import Bridge
     from hvgui.gui.model.cluster_view import ClusterView
@@ -43,6 +44,9 @@ class Window(Protocol):
 
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
         """Create a lab from an inventory, with the given lab's notes, and its settings for what wasn't read."""
+
+    def open_as_cluster(self, tried: HostAsCluster, migrating: tuple[VmId, ...]) -> None:
+        """Open the cluster that was made of a host as a new lab, and there the Migrate dialog for some VMs."""
 
     def start_over(self) -> None:
         """Create the lab again as it began."""

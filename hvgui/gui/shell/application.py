@@ -331,7 +331,8 @@ class Application(QObject):
             self._remember_size()
 
     def _begin_lab(self, opened: Opened, bridge: Bridge) -> None:
-        from hvgui.gui.model.objects import Kind, Ref  # noqa: PLC0415  not before the first paint
+        from hvgui.cluster.records.tasks import TaskKind  # noqa: PLC0415  not before the first paint
+        from hvgui.gui.model.objects import Kind, Ref  # noqa: PLC0415
 
         session = opened.session
         path = self._wanted.path
@@ -361,6 +362,8 @@ class Application(QObject):
             self.window.services.show_tab(Ref(Kind.CLUSTER), "health")
         elif opened.findings:
             self.window.services.show_findings(self._wanted.title, opened.findings, self.window)
+        elif self._wanted.migrating:
+            self.window.services.ask_migration(self._wanted.migrating, TaskKind.LIVE_MIGRATION, None)
 
     def _begin_sample(self, sample: str, bridge: Bridge) -> None:
         from hvgui.exchange.building.sample_editions import warm_up_seconds  # noqa: PLC0415  not before the first paint

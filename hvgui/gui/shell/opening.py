@@ -14,8 +14,10 @@ from hvgui.gui.widgets.worker_thread import BackgroundWork
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
+    from hvgui.cluster.values.ids import VmId
     from hvgui.exchange.building.lab_plan import LabPlan
     from hvgui.exchange.findings import Finding
+    from hvgui.exchange.tables.host_as_cluster import HostAsCluster
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.exchange.tables.sizing_plan import SizingPlan
     from hvgui.exchange.tables.table import ListedInventory
@@ -52,6 +54,10 @@ class WhatToOpen:
     """The name of a real cluster to follow, or of one of its nodes."""
     is_practice: bool = False
     """Whether to follow the practice cluster."""
+    tried: HostAsCluster | None = None
+    """The cluster that was made of a standalone host."""
+    migrating: tuple[VmId, ...] = ()
+    """The VMs of the new lab for which the Migrate dialog opens."""
 
     @property
     def is_followed(self) -> bool:
@@ -67,6 +73,8 @@ class WhatToOpen:
             return self.plan.cluster
         if self.sizing is not None:
             return self.sizing[1].cluster
+        if self.tried is not None:
+            return tr("{host} as a cluster", host=self.tried.host)
         if self.path is not None:
             return self.path.name
         from hvgui.exchange.building.sample_catalog import sample_title  # noqa: PLC0415  not before the first paint
@@ -167,6 +175,8 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[object], None]) -> Opened | 
 
         lab = build_sized_lab(*wanted.sizing)
         return Opened(Session.new(lab.record, name=lab.record.name), lab.findings)
+    if wanted.tried is not None:
+        return Opened(Session.new(wanted.tried.record, name=wanted.title))
     loaded = load_sample(wanted.sample)
     return Opened(Session.new(loaded.record, name=tr(sample_title(wanted.sample))), loaded.findings)
 

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from hvgui.cluster.releases.profiles import Transport
     from hvgui.exchange.building.lab_plan import LabPlan
     from hvgui.exchange.findings import Finding
+    from hvgui.exchange.tables.host_as_cluster import HostAsCluster
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.exchange.tables.sizing_plan import SizingPlan
     from hvgui.exchange.tables.table import ListedInventory
@@ -138,6 +139,11 @@ class WindowServices(QObject):
     def _create_again(self) -> None:
         if self.origin is not None and self._close_dialogs():
             self.open_requested.emit(self.origin)
+
+    def open_as_cluster(self, tried: HostAsCluster, migrating: tuple[VmId, ...]) -> None:
+        """Open the lab, unless a dialog of this one has unsaved input. A followed host may keep its window."""
+        if self._window.context.is_following or self._close_dialogs():
+            self.open_requested.emit(WhatToOpen(tried=tried, migrating=migrating))
 
     def _close_dialogs(self) -> bool:
         """Close the lab's dialogs as their own buttons would. Return False if one stays to ask about unsaved input."""

@@ -33,6 +33,8 @@ _OPEN_COMPATIBILITY = opens(
 def _ask(kind: TaskKind, context: CommandContext) -> None:
     if context.page == _COMPATIBILITY.id and context.one_vm is not None:
         _OPEN_COMPATIBILITY(context)
+    elif context.cluster.is_standalone:
+        context.window.run_command("cluster.add-node", "migrate", context.refs)  # Try it as a cluster.
     else:
         context.window.ask_migration(context.vms(), kind, None)
 
@@ -55,6 +57,9 @@ def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Clust
 
 def _live_or_quick(cluster: Cluster, ref: Ref) -> Iterator[str]:
     """No menu has Quick migrate, so Migrate also opens for a VM that can only move that way."""
+    if cluster.is_standalone:
+        yield ""  # It leads to Try it as a cluster.
+        return
     yield from _to_any_node(LiveMigrate, cluster, ref)
     yield from _to_any_node(QuickMigrate, cluster, ref)
 

@@ -142,8 +142,9 @@ class CommandPalette(QFrame):
         entry = self._model.entry(self._list.currentIndex().row())
         text = ""
         if isinstance(entry, Entry):
+            offered = entry.command.as_offered(self._registry.context)
             choice_explanation = entry.choice.explanation if entry.choice is not None else ""
-            text = entry.reason or choice_explanation or tr(entry.command.explanation)
+            text = entry.reason or choice_explanation or tr(offered.explanation)
         self._about.setText(text)
 
     def _show_message(self, text: str) -> None:

@@ -38,7 +38,7 @@ class CommandAction(QAction):
         self._command = command
         self._registry = registry
         self.setObjectName(command.id)
-        self._set_title(tr(command.title))
+        self._set_title(tr(self.command.title))
         if command.shortcut:
             self.setShortcuts(QKeySequence.listFromString(command.shortcut))
         if command.id in _IN_EVERY_WINDOW:
