@@ -708,6 +708,29 @@ def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable
     return look_up
 
 
+def remembered_until(
+    *fields: str,
+) -> Callable[[Callable[[Cluster, *_Arguments], _Result]], Callable[[Cluster, *_Arguments], _Result]]:
+    """Like `remembered`, for a function that also reads what these counters or settings of the cluster stand for."""
+
+    def decorate(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:
+        state_of = attrgetter(*fields)
+
+        @wraps(calculate)
+        def look_up(cluster: Cluster, *arguments: *_Arguments) -> _Result:
+            state = (state_of(cluster),)  # A tuple compares its items by identity first, which is quick.
+            result: _Result
+            known_state, result = cluster.remembered.get((calculate, arguments), (None, None))
+            if known_state != state:
+                result = calculate(cluster, *arguments)
+            cluster.remembered[calculate, arguments] = (state, result)
+            return result
+
+        return look_up
+
+    return decorate
+
+
 @remembered
 def _memory_of_nodes(cluster: Cluster) -> list[tuple[NodeId, int, int]]:
     """Return each node with its memory for VMs, and its overhead for each of them."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.cluster import Cluster, remembered, remembered_until
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node, NumaNode
 from hvgui.cluster.records.vms import VirtualMachine
@@ -74,12 +74,8 @@ def numa_gap(cluster: Cluster) -> FactGap | None:
     return FactGap(Topic.NUMA, GapCause.MISSING, tuple(sorted(nodes)), tuple(vms))
 
 
+@remembered_until("size_changes")
 def _vms_larger_than(cluster: Cluster, startup_bytes: int, vcpus: int) -> list[VmId]:
     """Return the VMs with more memory or processors. It's cached until a node or the size of a VM changes."""
-    large: list[VmId]
-    revision, large = cluster.remembered.get(_vms_larger_than, (None, []))
-    if revision != cluster.size_changes:
-        vms = cluster.vms.values()
-        large = [vm.id for vm in vms if vm.memory.settings.startup_bytes > startup_bytes or vm.vcpus > vcpus]
-        cluster.remembered[_vms_larger_than] = (cluster.size_changes, large)
-    return large
+    vms = cluster.vms.values()
+    return [vm.id for vm in vms if vm.memory.settings.startup_bytes > startup_bytes or vm.vcpus > vcpus]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Sequence
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
@@ -61,15 +61,10 @@ def namesake_labels(vms: Collection[VirtualMachine]) -> dict[VmId, str]:
     return labels
 
 
+@remembered_until("doubt_changes")
 def namesakes_in(cluster: Cluster) -> dict[VmId, str]:
     """Return the `namesake_labels` of a cluster. Views ask for each row, so the answer is kept."""
-    labels: dict[VmId, str]
-    revision, labels = cluster.remembered.get(namesakes_in, (None, {}))
-    # This counter also counts new, renamed and removed VMs.
-    if revision != cluster.doubt_changes:
-        labels = namesake_labels(cluster.vms.values())
-        cluster.remembered[namesakes_in] = (cluster.doubt_changes, labels)
-    return labels
+    return namesake_labels(cluster.vms.values())
 
 
 def vm_label(cluster: Cluster, vm: VirtualMachine) -> str:

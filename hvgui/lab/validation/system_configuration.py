@@ -30,55 +30,28 @@ from hvgui.lab.validation.definitions import (
 
 _FIRST_LEVEL_WITH_WORKGROUPS = 9
 """The functional level from which a cluster needs no domain: Windows Server 2016."""
-_COMPARED_FACTS: dict[str, tuple[bases.Bases, Misconfiguration | None]] = {
-    "uneven-releases": (bases.RELEASES, Misconfiguration.RELEASE),
-    "uneven-service-packs": (bases.RELEASES, Misconfiguration.SERVICE_PACK),
-    "uneven-updates": (bases.UPDATES, Misconfiguration.UPDATE),
-    "uneven-options": (bases.OPTIONS, Misconfiguration.OPTION),
-    "uneven-architectures": (bases.ARCHITECTURES, None),
-    "uneven-system-drives": (bases.SYSTEM_DRIVES, Misconfiguration.SYSTEM_DRIVE),
-    "uneven-memory": (bases.MEMORY, None),
-    "uneven-processors": (bases.PROCESSORS, None),
-    "uneven-vendors": (bases.PROCESSORS, None),
-}
-"""For each comparison of the nodes: the fact that it needs, and how the lab simulates a difference."""
-_DIFFERENCE_TEXTS = {
-    "uneven-releases": ("The nodes run different releases of Windows.", "The cluster fails validation."),
-    "uneven-service-packs": ("The nodes have different service packs.", "The cluster fails validation."),
-    "uneven-updates": ("The nodes have different software updates.", "They may behave differently."),
-    "uneven-options": ("The nodes have different installation options.", "The cluster fails validation."),
-    "uneven-architectures": ("The nodes have different processor architectures.", "The cluster fails validation."),
-    "uneven-system-drives": (
-        "The nodes have different system drive letters.",
-        "The path of ClusterStorage isn't the same on all of them.",
-    ),
-    "uneven-memory": (
-        "The nodes have different amounts of memory.",
-        "A small node may not be able to replace a large one.",
-    ),
-    "uneven-processors": (
-        "The nodes have different processors.",
-        "A small node may not be able to replace a large one.",
-    ),
-    "uneven-vendors": (
-        "The nodes have processors of different manufacturers.",
-        "Virtual machines can't live migrate between Intel and AMD.",
-    ),
-}
-"""What each comparison says, and the consequence."""
 
 
 def _sameness_check(
-    code: str, value: Callable[[ValidatedCluster, Node], str], remedy: str, *, fails: bool = True
-) -> Callable[[ValidatedCluster], Iterator[ValidationFinding]]:
-    """Return a check that all nodes have the same value. The smallest group is named first."""
+    code: str,
+    facts: bases.Bases,
+    value: Callable[[ValidatedCluster, Node], str],
+    text: str,
+    remedy: str,
+    consequence: str = "The cluster fails validation.",
+    *,
+    simulated: Misconfiguration | None = None,
+    fails: bool = True,
+) -> Check:
+    """Return a check that all nodes have the same value. The smallest group is named first.
 
+    `simulated`: how the lab simulates a difference.
+    """
     make_finding = failure_finding if fails else warning_finding
-    text, consequence = _DIFFERENCE_TEXTS[code]
 
     def check(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         groups: defaultdict[str, list[str]] = defaultdict(list)
-        for node in subject.comparable(*_COMPARED_FACTS[code]):
+        for node in subject.comparable(facts, simulated):
             groups[value(subject, node)].append(node.name)
         if len(groups) < 2:
             return
@@ -130,7 +103,12 @@ def _check_versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
         return
     check_releases = _sameness_check(
-        "uneven-releases", ValidatedCluster.system_of, "Install the same release on all nodes."
+        "uneven-releases",
+        bases.RELEASES,
+        ValidatedCluster.system_of,
+        "The nodes run different releases of Windows.",
+        "Install the same release on all nodes.",
+        simulated=Misconfiguration.RELEASE,
     )
     yield from check_releases(subject)
 
@@ -319,10 +297,22 @@ def _check_processor_features(subject: ValidatedCluster) -> Iterator[ValidationF
 
 def _check_hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     check_memory = _sameness_check(
-        "uneven-memory", lambda _, node: format_bytes(node.memory_bytes), _UNEVEN_HARDWARE_ADVICE, fails=False
+        "uneven-memory",
+        bases.MEMORY,
+        lambda _, node: format_bytes(node.memory_bytes),
+        "The nodes have different amounts of memory.",
+        _UNEVEN_HARDWARE_ADVICE,
+        "A small node may not be able to replace a large one.",
+        fails=False,
     )
     check_processors = _sameness_check(
-        "uneven-processors", lambda _, node: _processor_text(node), _UNEVEN_HARDWARE_ADVICE, fails=False
+        "uneven-processors",
+        bases.PROCESSORS,
+        lambda _, node: _processor_text(node),
+        "The nodes have different processors.",
+        _UNEVEN_HARDWARE_ADVICE,
+        "A small node may not be able to replace a large one.",
+        fails=False,
     )
     yield from check_memory(subject)
     yield from check_processors(subject)
@@ -378,8 +368,11 @@ TESTS = (
         "Checks that all nodes use the full installation, or all use Server Core.",
         _sameness_check(
             "uneven-options",
+            bases.OPTIONS,
             lambda _, node: node.installation.option.value,
+            "The nodes have different installation options.",
             "Use the same installation option on all nodes.",
+            simulated=Misconfiguration.OPTION,
         ),
         needs_several_nodes,
     ),
@@ -395,7 +388,9 @@ TESTS = (
         "Checks that all nodes have the same processor architecture.",
         _sameness_check(
             "uneven-architectures",
+            bases.ARCHITECTURES,
             lambda _, node: node.installation.architecture,
+            "The nodes have different processor architectures.",
             "Use x64 servers for all nodes.",
         ),
         needs_several_nodes,
@@ -413,8 +408,11 @@ TESTS = (
         "Checks that all nodes have the same service pack.",
         _sameness_check(
             "uneven-service-packs",
+            bases.RELEASES,
             lambda _, node: node.installation.service_pack,
+            "The nodes have different service packs.",
             "Install the same service pack on all nodes.",
+            simulated=Misconfiguration.SERVICE_PACK,
         ),
         needs_several_nodes,
     ),
@@ -424,8 +422,12 @@ TESTS = (
         "Checks that all nodes have the same software updates.",
         _sameness_check(
             "uneven-updates",
+            bases.UPDATES,
             lambda _, node: ", ".join(sorted(node.installation.updates)),
+            "The nodes have different software updates.",
             "Install the same updates on all nodes.",
+            "They may behave differently.",
+            simulated=Misconfiguration.UPDATE,
             fails=False,
         ),
         needs_several_nodes,
@@ -436,8 +438,12 @@ TESTS = (
         "Checks that all nodes have the same system drive letter, and free space there.",
         _sameness_check(
             "uneven-system-drives",
+            bases.SYSTEM_DRIVES,
             lambda _, node: node.system_drive.upper(),
+            "The nodes have different system drive letters.",
             "Use the same system drive letter on all nodes.",
+            "The path of ClusterStorage isn't the same on all of them.",
+            simulated=Misconfiguration.SYSTEM_DRIVE,
         ),
         needs_several_nodes,
     ),
@@ -448,8 +454,11 @@ TESTS = (
         "and AMD.",
         _sameness_check(
             "uneven-vendors",
+            bases.PROCESSORS,
             lambda _, node: node.processor.vendor,
+            "The nodes have processors of different manufacturers.",
             "Use processors from the same vendor in all nodes.",
+            "Virtual machines can't live migrate between Intel and AMD.",
         ),
         needs_several_nodes,
     ),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
@@ -52,17 +52,12 @@ def unread_user_warnings(cluster: Cluster, vm: VirtualMachine | None, files: str
             return
 
 
+@remembered_until("doubt_changes")
 def _vms_with_unread_files(cluster: Cluster) -> list[VmId]:
-    unread: list[VmId]
-    revision, unread = cluster.remembered.get(_vms_with_unread_files, (None, []))
-    if revision != cluster.doubt_changes:
-        unread = []
-        for vm in cluster.vms.values():
-            if vm.protection.has_unread_chain or (
-                not vm.disks and source_of(cluster, RecordFact.DISK_LIST, vm).is_guess
-            ):
-                unread.append(vm.id)
-        cluster.remembered[_vms_with_unread_files] = (cluster.doubt_changes, unread)
+    unread = []
+    for vm in cluster.vms.values():
+        if vm.protection.has_unread_chain or (not vm.disks and source_of(cluster, RecordFact.DISK_LIST, vm).is_guess):
+            unread.append(vm.id)
     return unread
 
 

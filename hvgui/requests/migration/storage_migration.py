@@ -17,7 +17,7 @@ from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
-from hvgui.cluster.rules.file_users import disk_files
+from hvgui.cluster.rules.file_users import disk_files, other_users
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.new_files import new_folder
 from hvgui.cluster.rules.storage_access import disk_access, others_with
@@ -332,16 +332,14 @@ def _shared_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
         text = f"Can't move the storage of {vm.name} because {unshared.name} is a shared disk."
         yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
         return
-    paths = {disk.path.lower(): disk.name for disk in vm.disks if disk.path and disk.volume is not None}
-    volumes = dict.fromkeys(disk.volume for disk in vm.disks if disk.volume is not None)
-    for volume in volumes:
-        for other in map(cluster.vms.__getitem__, cluster.vms_on_volume(volume)):
-            for disk in other.disks:
-                name = paths.get(disk.path.lower())
-                if name and other.id != vm.id:
-                    text = f"Can't move the storage of {vm.name} because {other.name} shares its disk {name}."
-                    yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
-                    return
+    for disk in vm.disks:
+        if not disk.path or disk.volume is None:
+            continue
+        for other in other_users(cluster, (None, disk.path), vm.id):
+            if any(theirs.path.lower() == disk.path.lower() for theirs in other.disks):
+                text = f"Can't move the storage of {vm.name} because {other.name} shares its disk {disk.name}."
+                yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
+                return
 
 
 def _host_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.snapshots import HeldSettings
@@ -65,15 +65,11 @@ def disk_size_source(cluster: Cluster, disk: VirtualDisk) -> Source:
     return _given(cluster)
 
 
+@remembered_until("sources", "disk_changes")
 def _disks_of_guessed_vms(cluster: Cluster) -> set[tuple[str, str]]:
     """Return the names and paths of the disks of those VMs that have an assumed size in an earlier lab."""
-    disks: set[tuple[str, str]]
-    sources, revision, disks = cluster.remembered.get(_disks_of_guessed_vms, (None, None, set()))
-    if sources is not cluster.sources or revision != cluster.disk_changes:
-        guessed = [vm for vm in cluster.vms.values() if _has_guessed_disk_size(cluster, vm)]
-        disks = {(disk.name, disk.path) for vm in guessed for disk in files_of(vm)}
-        cluster.remembered[_disks_of_guessed_vms] = (cluster.sources, cluster.disk_changes, disks)
-    return disks
+    guessed = [vm for vm in cluster.vms.values() if _has_guessed_disk_size(cluster, vm)]
+    return {(disk.name, disk.path) for vm in guessed for disk in files_of(vm)}
 
 
 def _has_guessed_disk_size(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from itertools import chain
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input, Source
@@ -163,12 +163,9 @@ def _disks_on(vm: VirtualMachine, record: object) -> Iterable[VirtualDisk]:
     return vm.disks
 
 
+@remembered_until("sources", "doubt_changes")
 def candidates_for(cluster: Cluster, what: Input) -> frozenset[VmId]:
     """Return the VMs for which an input may be made up, so that no frame has to ask all VMs."""
-    candidates: frozenset[VmId]
-    sources, revision, candidates = cluster.remembered.get((candidates_for, what), (None, None, frozenset()))
-    if sources is cluster.sources and revision == cluster.doubt_changes:
-        return candidates
     origins = [shared for shared in cluster.sources.origins if shared.input is what]
     guessed = [shared for shared in origins if _counts(shared.origin.source, what)]
     numbers = [number for shared in guessed for number in shared.subjects]
@@ -179,9 +176,7 @@ def candidates_for(cluster: Cluster, what: Input) -> frozenset[VmId]:
     if what is Input.VM_MEMORY:
         # The import of a table notes no sources, and neither does a poll that finds a new VM.
         numbers += [vm.id for vm in cluster.vms.values() if vm.unread_memory]
-    candidates = frozenset(map(VmId, numbers))
-    cluster.remembered[candidates_for, what] = (cluster.sources, cluster.doubt_changes, candidates)
-    return candidates
+    return frozenset(map(VmId, numbers))
 
 
 def _volumes_and_luns(cluster: Cluster, record: object) -> Iterator[object]:

@@ -14,7 +14,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.gaps import (
     QUESTIONS_OF_CLUSTER,
     QUESTIONS_OF_HOST,
@@ -250,28 +250,22 @@ def derived_gaps(cluster: Cluster, topic: Topic) -> Iterator[FactGap]:
         yield from (gap for gap in _fault_gaps(cluster) if gap.topic is topic)
 
 
+@remembered_until("doubt_changes")
 def _fault_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     """Return the gaps that known faults cause. They are cached until a change may affect them."""
-    gaps: tuple[FactGap, ...]
-    revision, gaps = cluster.remembered.get(_fault_gaps, (None, ()))
-    if revision != cluster.doubt_changes:
-        gaps = (*node_fault_doubts(cluster), *vm_fault_doubts(cluster))
-        cluster.remembered[_fault_gaps] = (cluster.doubt_changes, gaps)
-    return gaps
+    return (*node_fault_doubts(cluster), *vm_fault_doubts(cluster))
 
 
+@remembered_until("doubt_changes")
 def _noted_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     """Return the gaps that VMs carry themselves, so that their clones have them too."""
-    revision, gaps = cluster.remembered.get(_noted_gaps, (None, ()))
-    if revision != cluster.doubt_changes:
-        noted = [with_coded_doubt(vm) for vm in cluster.vms.values() if vm.unread_memory or vm.notes]
-        gaps = []
-        for source in UnreadMemory:
-            if vms := tuple(vm.id for vm in noted if vm.unread_memory is source):
-                gaps.append(FactGap(Topic.VM_MEMORY, GapCause.MISSING, vms=vms))
-        if questions := tuple(vm.notes for vm in noted if has_noted_question(vm)):
-            gaps.append(FactGap(Topic.TABLE_QUESTION, GapCause.MISSING, notes=questions[:1]))
-        cluster.remembered[_noted_gaps] = (cluster.doubt_changes, gaps)
+    noted = [with_coded_doubt(vm) for vm in cluster.vms.values() if vm.unread_memory or vm.notes]
+    gaps = []
+    for source in UnreadMemory:
+        if vms := tuple(vm.id for vm in noted if vm.unread_memory is source):
+            gaps.append(FactGap(Topic.VM_MEMORY, GapCause.MISSING, vms=vms))
+    if questions := tuple(vm.notes for vm in noted if has_noted_question(vm)):
+        gaps.append(FactGap(Topic.TABLE_QUESTION, GapCause.MISSING, notes=questions[:1]))
     return tuple(gaps)
 
 
