@@ -17,7 +17,7 @@ from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse
 from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
 from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
 from hvgui.cluster.records.gaps import FactGaps
-from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
+from hvgui.cluster.records.network import LabSurroundings, Link, Network, NetworkRole, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.past_migrations import PastMigrations
 from hvgui.cluster.records.past_readings import Readings
@@ -541,6 +541,39 @@ class Cluster:
     def unused_macs(self, macs: Iterable[str]) -> Iterator[str]:
         """Return those of some MAC addresses, given in uppercase, that no VM has."""
         return filterfalse(self._macs.__contains__, macs)
+
+    @property
+    def member_nodes(self) -> list[Node]:
+        """Return the nodes that belong to the cluster, up or down."""
+        return [node for node in self.nodes.values() if node.is_member]
+
+    @property
+    def up_nodes(self) -> list[Node]:
+        """Return the nodes that are up."""
+        return [node for node in self.nodes.values() if node.is_up]
+
+    @property
+    def open_nodes(self) -> list[Node]:
+        """Return the nodes that take VMs."""
+        return [node for node in self.nodes.values() if node.takes_vms]
+
+    @property
+    def node_names(self) -> dict[NodeId, str]:
+        """Return the name of each server."""
+        return {node.id: node.name for node in self.nodes.values()}
+
+    @property
+    def used_networks(self) -> list[Network]:
+        """Return the networks that the cluster may use."""
+        return [network for network in self.networks.values() if network.role is not NetworkRole.NONE]
+
+    def vms_owned_by(self, node: NodeId) -> Iterator[VirtualMachine]:
+        """Yield the records of `vms_on`."""
+        return map(self.vms.__getitem__, self.vms_on(node))
+
+    def vms_stored_on(self, volume: VolumeId) -> Iterator[VirtualMachine]:
+        """Yield the records of `vms_on_volume`."""
+        return map(self.vms.__getitem__, self.vms_on_volume(volume))
 
     def vms_on(self, node: NodeId) -> tuple[VmId, ...]:
         """Return the VMs that a node owns, in order of arrival."""

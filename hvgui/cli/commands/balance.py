@@ -178,7 +178,7 @@ def _move_names(cluster: Cluster, move: PlannedMove) -> dict[str, object]:
 
 
 def _json_value(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome, ...]) -> dict[str, object]:
-    names = {node.id: node.name for node in cluster.nodes.values()}
+    names = cluster.node_names
     result: dict[str, object] = {
         "policy": plan.policy.value,
         "score_before": plan.score_before,
@@ -234,7 +234,7 @@ def _powered_off_nodes(cluster: Cluster) -> list[str]:
 
 
 def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome, ...]) -> Iterator[str]:
-    names = {node.id: node.name for node in cluster.nodes.values()}
+    names = cluster.node_names
     scores = f"score {plan.score_before:.4f}, {plan.score_after:.4f} after the plan"
     yield from stand_in_lines(cluster)
     yield f"{cluster.name}: {scores} ({label(plan.policy)})."

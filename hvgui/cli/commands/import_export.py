@@ -280,7 +280,7 @@ def _plan_imports(options: argparse.Namespace, scan: ScanResult, cluster: Cluste
 
 
 def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoices, list[NodeId]]:
-    nodes = [node.id for node in cluster.nodes.values() if node.is_up]
+    nodes = [node.id for node in cluster.up_nodes]
     if options.node:
         nodes = [_find_by_name("node", options.node, list(cluster.nodes.values())).id]
     if not nodes:

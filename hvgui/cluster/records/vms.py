@@ -20,7 +20,7 @@ from collections.abc import Iterable
 import msgspec
 
 from hvgui.cluster.records.guest_report import NOTHING_REPORTED, GuestReport
-from hvgui.cluster.records.protection import NOT_READ, VmProtection
+from hvgui.cluster.records.protection import CHECKPOINT_FILES, NOT_READ, VmProtection
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
@@ -309,6 +309,26 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     def is_awaited(self) -> bool:
         """Return whether the cluster will start the VM as soon as a node can host it."""
         return (self.state is _CRITICAL or self.starts_again) and not self.is_failed
+
+    @property
+    def checkpoint_disks(self) -> list[VirtualDisk]:
+        """Return the disks of its checkpoints."""
+        return [disk for snapshot in self.snapshots for disk in snapshot.disks]
+
+    @property
+    def has_local_disk(self) -> bool:
+        """Return whether one of its disks is stored on a node's own drive."""
+        return any(disk.local_node is not None for disk in self.disks)
+
+    @property
+    def has_pass_through_disk(self) -> bool:
+        """Return whether one of its disks is a physical one."""
+        return any(disk.kind is DiskKind.PHYSICAL for disk in self.disks)
+
+    @property
+    def has_checkpoint_file(self) -> bool:
+        """Return whether one of its disks has the file name of a checkpoint."""
+        return any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in self.disks)
 
     @property
     def should_run(self) -> bool:

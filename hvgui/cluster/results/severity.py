@@ -22,10 +22,14 @@ class HealthSeverity(WordedState):
         """Return the rating whose color shows it."""
         return {"critical": Rating.BAD, "warning": Rating.WARNING, "info": Rating.UNKNOWN}[self.value]
 
+    @property
+    def place(self) -> int:
+        """Return its place in a list with the worst first."""
+        return list(HealthSeverity).index(self)
+
     def is_worse_than(self, other: HealthSeverity) -> bool:
         """Return whether it's more serious."""
-        worst_first = list(HealthSeverity)
-        return worst_first.index(self) < worst_first.index(other)
+        return self.place < other.place
 
 
 class Urgency(enum.IntEnum):

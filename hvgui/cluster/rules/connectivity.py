@@ -30,7 +30,7 @@ def is_alive(cluster: Cluster, node: NodeId) -> bool:
 @remembered
 def taking_vms(cluster: Cluster) -> tuple[NodeId, ...]:
     """Return the nodes that the cluster can move VMs to."""
-    return tuple(node.id for node in cluster.nodes.values() if node.takes_vms)
+    return tuple(node.id for node in cluster.open_nodes)
 
 
 def are_joined(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:

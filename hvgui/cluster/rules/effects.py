@@ -126,7 +126,7 @@ def draining(cluster: Cluster, nodes: Collection[NodeId], *, is_live: bool = Tru
 def drain_targets(cluster: Cluster, nodes: Collection[NodeId]) -> list[NodeId]:
     """Return where the real cluster may put the VMs of nodes. Of several nodes, each can take those of another."""
     if len(nodes) == 1:
-        return [node.id for node in cluster.nodes.values() if node.takes_vms and node.id not in nodes]
+        return [node.id for node in cluster.open_nodes if node.id not in nodes]
     return [node.id for node in cluster.nodes.values() if node.takes_vms or node.id in nodes]
 
 
@@ -145,7 +145,7 @@ def failing_over(cluster: Cluster, nodes: Collection[NodeId]) -> list[Effect]:
     vms = leaving_vms(cluster, nodes)
     if not vms:
         return []
-    targets = [node.id for node in cluster.nodes.values() if node.takes_vms and node.id not in nodes]
+    targets = [node.id for node in cluster.open_nodes if node.id not in nodes]
     return [Effect(RequestAction.START, vms, targets)]
 
 

@@ -49,7 +49,7 @@ class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, ord
 
 def places(cluster: Cluster) -> tuple[FaultDomain, ...]:
     """Return every site, then every rack, then every chassis that contains a node, a SAN or the witness."""
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     named: list[Node | San] = [*members, *cluster.sans.values()]
     sites = {FaultDomain(record.site) for record in named if record.site}
     if witness_site(cluster):

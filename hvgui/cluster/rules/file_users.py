@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.storage import DiskKey, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
@@ -37,16 +37,18 @@ def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[Virtua
 
 def vms_built_on(cluster: Cluster, path: str) -> list[VirtualMachine]:
     """Return the VMs that have this file as a parent disk, according to the inventory."""
-    children: dict[str, list[VmId]]
-    revision, children = cluster.remembered.get(vms_built_on, (None, {}))
-    if revision != cluster.doubt_changes:
-        children = {}
-        for vm in cluster.vms.values():
-            for chain in vm.protection.chains:
-                for parent in chain.parents:
-                    children.setdefault(comparable_path(parent), []).append(vm.id)
-        cluster.remembered[vms_built_on] = (cluster.doubt_changes, children)
-    return [cluster.vms[vm] for vm in dict.fromkeys(children.get(comparable_path(path), ()))]
+    children = _children_by_path(cluster).get(comparable_path(path), ())
+    return [cluster.vms[vm] for vm in dict.fromkeys(children)]
+
+
+@remembered_until("doubt_changes")
+def _children_by_path(cluster: Cluster) -> dict[str, list[VmId]]:
+    children: dict[str, list[VmId]] = {}
+    for vm in cluster.vms.values():
+        for chain in vm.protection.chains:
+            for parent in chain.parents:
+                children.setdefault(comparable_path(parent), []).append(vm.id)
+    return children
 
 
 def disk_files(vm: VirtualMachine) -> Iterator[VirtualDisk]:

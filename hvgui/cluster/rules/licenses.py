@@ -27,7 +27,7 @@ def licensed_cores(processor: Processor) -> int:
 
 def core_licenses(cluster: Cluster) -> CoreLicenses:
     """Return the licenses of a cluster. With Standard, each node is licensed for its own VMs and those of any other."""
-    nodes = [node for node in cluster.nodes.values() if node.is_member]
+    nodes = cluster.member_nodes
     guests = [vm for vm in cluster.vms.values() if vm.can_run and vm.guest.system.startswith("Windows Server")]
     counts = dict.fromkeys(cluster.nodes, 0)
     for vm in guests:

@@ -229,7 +229,7 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
         lacking = ((repair.node, repair.drive) for repair in volume.repairs)
         alike.setdefault((volume.resiliency, volume.is_unprotected, *lacking), []).append(volume)
     outages: dict[LunId, PoolOutage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
-    up = [node.id for node in cluster.nodes.values() if node.is_member and node.is_up]
+    up = [node.id for node in cluster.member_nodes if node.is_up]
     voting = cluster if witness_node(cluster) is None else with_assigned_votes(cluster)
     runs: dict[frozenset[NodeId], bool] = {}
     for further in (PoolOutage(), *_cases(cluster, loss, outage)):

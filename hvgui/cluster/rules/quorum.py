@@ -64,7 +64,7 @@ def shown_quorum_status(cluster: Cluster) -> QuorumStatus:
     status = quorum_status(cluster)
     if status.active or any(is_alive(cluster, node) for node in cluster.nodes):
         return status
-    waiting = [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
+    waiting = [node.id for node in cluster.member_nodes if node.state is NodeState.ISOLATED]
     if not waiting:
         return status
     waiting_status = quorum_status_among(cluster, waiting)
@@ -198,7 +198,7 @@ def model_of(cluster: Cluster) -> QuorumModel:
 @remembered
 def members(cluster: Cluster) -> tuple[NodeId, ...]:
     """Return the nodes that belong to the cluster, up or down."""
-    return tuple(node.id for node in cluster.nodes.values() if node.is_member)
+    return tuple(node.id for node in cluster.member_nodes)
 
 
 def voters(cluster: Cluster, among: Iterable[NodeId]) -> list[NodeId]:

@@ -111,7 +111,7 @@ def storage_networks(cluster: Cluster, node: NodeId | None = None) -> tuple[Netw
 
     With a node, only its links that are up count.
     """
-    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    usable = cluster.used_networks
     if node is not None:
         usable = [
             network for network in usable if (link := cluster.links.get((node, network.id))) is not None and link.up
@@ -130,7 +130,7 @@ def storage_link_bytes_per_second(cluster: Cluster, node: NodeId) -> float:
 def storage_links(cluster: Cluster) -> dict[LinkKey, float]:
     """Return the links of running nodes to the storage networks, each with its share of its node's traffic."""
     shares: dict[LinkKey, float] = {}
-    for node in (node.id for node in cluster.nodes.values() if node.is_up):
+    for node in (node.id for node in cluster.up_nodes):
         together = storage_link_bytes_per_second(cluster, node)
         if together:
             for network in storage_networks(cluster, node):
@@ -173,7 +173,7 @@ def may_lose_storage_with(cluster: Cluster, node_count: int) -> bool:
 
 def _connected_to(cluster: Cluster, volume: Volume) -> Iterator[NodeId]:
     lun = cluster.luns[volume.lun]
-    return (node.id for node in cluster.nodes.values() if node.is_up and reaches_lun(cluster, node.id, lun))
+    return (node.id for node in cluster.up_nodes if reaches_lun(cluster, node.id, lun))
 
 
 # Access to volumes, LUNs and disks
@@ -299,7 +299,7 @@ def _all_reach(cluster: Cluster, volume: Volume) -> bool:
     if not is_working(cluster, volume.coordinator):
         return False
     lun = cluster.luns[volume.lun]
-    up = (node.id for node in cluster.nodes.values() if node.is_up)
+    up = (node.id for node in cluster.up_nodes)
     return is_open_to_all(cluster, volume) or all(reaches_lun(cluster, node, lun) for node in up)
 
 
@@ -339,7 +339,7 @@ def redirection_network(cluster: Cluster, node: NodeId, coordinator: NodeId) -> 
 
 def redirection_networks(cluster: Cluster) -> tuple[NetworkId, ...]:
     """Return the networks for redirected access, internal cluster networks with the lowest metric first."""
-    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    usable = cluster.used_networks
     return tuple(network.id for network in sorted(usable, key=lambda network: (network.metric, network.id)))
 
 

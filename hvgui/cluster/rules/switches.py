@@ -249,7 +249,7 @@ def _side_of_clients(cluster: Cluster, network: Network) -> int:
     Nodes that the partition has removed from the cluster don't count. Failed nodes do, because clients don't change
     sides when a node fails.
     """
-    up = next((node.id for node in cluster.nodes.values() if node.is_up), None)
+    up = next((node.id for node in cluster.up_nodes), None)
     counted = (
         node for node in cluster.nodes.values() if up is None or node.is_up or can_communicate(cluster, node.id, up)
     )

@@ -22,7 +22,7 @@ An estimate. Microsoft's support in Japan measured about 120 s for the last pair
 @remembered
 def direct_networks(cluster: Cluster) -> dict[NetworkId, frozenset[NodeId]]:
     """Return the networks without clients that are a cable between two of three or more nodes of a pool."""
-    members = {node.id for node in cluster.nodes.values() if node.is_member}
+    members = {node.id for node in cluster.member_nodes}
     if not cluster.has_pool or len(members) < 3:
         return {}
     ends: dict[NetworkId, set[NodeId]] = {}

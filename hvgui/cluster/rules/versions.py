@@ -78,13 +78,13 @@ def system_of(cluster: Cluster, node: Node) -> str:
 
 def oldest_release(cluster: Cluster) -> Profile:
     """Return the oldest release of any node. The cluster's functional level can't be raised beyond it."""
-    releases = (release_of(cluster, node.id) for node in cluster.nodes.values() if node.is_member)
+    releases = (release_of(cluster, node.id) for node in cluster.member_nodes)
     return min(releases, key=lambda profile: profile.functional_level, default=cluster.profile)
 
 
 def releases_title(cluster: Cluster) -> str:
     """Return the nodes' own releases, as they follow `Windows Server`: `2022`, or `2019 and 2022`."""
-    titles = {release_of(cluster, node.id).title for node in cluster.nodes.values() if node.is_member}
+    titles = {release_of(cluster, node.id).title for node in cluster.member_nodes}
     return list_names(sorted(titles)) or cluster.profile.title
 
 
@@ -104,7 +104,7 @@ def platform_product(cluster: Cluster) -> str:
 
 def is_in_upgrade(cluster: Cluster) -> bool:
     """Return whether a rolling upgrade is in progress: some nodes have a later release than the cluster."""
-    return any(has_next(cluster, node.id) for node in cluster.nodes.values() if node.is_member)
+    return any(has_next(cluster, node.id) for node in cluster.member_nodes)
 
 
 def has_next(cluster: Cluster, node: NodeId) -> bool:
@@ -146,7 +146,7 @@ def compatible_features(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> t
     """Return the processor features that a VM with processor compatibility sees when it starts on a node."""
     processor = cluster.nodes[node].processor
     if sees_common_processors(cluster, vm):
-        return common_features(processor, [node.processor for node in cluster.nodes.values() if node.is_member])
+        return common_features(processor, [node.processor for node in cluster.member_nodes])
     return seen_with_compatibility(processor.features)
 
 

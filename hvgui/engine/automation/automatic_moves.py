@@ -81,7 +81,7 @@ def next_due(world: World, latest: int) -> int:
 
 def _queue_disconnected_vms(world: World, node: NodeId, *, is_new: bool) -> None:
     """Queue a node's disconnected VMs that another node can host. Only the first check after a failure reports it."""
-    vms = (world.cluster.vms[vm] for vm in world.cluster.vms_on(node))
+    vms = world.cluster.vms_owned_by(node)
     disconnected = [vm for vm in vms if _is_disconnected(world, vm)]
     leaving = [vm for vm in disconnected if _connected_nodes(world, vm)]
     if leaving:
@@ -113,7 +113,7 @@ def _is_disconnected(world: World, vm: VirtualMachine) -> bool:
 def _connected_nodes(world: World, vm: VirtualMachine) -> set[NodeId]:
     """Return the nodes that have the VM's networks and the memory for it."""
     cluster = world.cluster
-    nodes = (node.id for node in cluster.nodes.values() if node.takes_vms and node.id not in world.silent_nodes)
+    nodes = (node.id for node in cluster.open_nodes if node.id not in world.silent_nodes)
     with_memory = (node for node in nodes if cluster.free_bytes_on(node) >= vm.memory_bytes)
     return {node for node in with_memory if not lost_networks(cluster, vm, node)}
 

@@ -131,7 +131,7 @@ def population(
     `emptied`: nodes that are to be emptied; paused ones always are. `absent`: VMs that must not move.
     `sources`: only VMs of these nodes may leave, which saves finding out where the others could go. None: all may.
     """
-    nodes = [node for node in cluster.nodes.values() if node.is_up]
+    nodes = cluster.up_nodes
     row_of = {node.id: row for row, node in enumerate(nodes)}
     on_luns = {vm for lun in cluster.luns for vm in cluster.vms_on_lun(lun)}
     movable, fixed_vms = _movable_and_fixed_vms(cluster, row_of, absent, on_luns)

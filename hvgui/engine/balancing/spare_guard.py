@@ -224,7 +224,7 @@ def more_like(cluster: Cluster, vm: VmId) -> Headroom:
     counter = RoomCounter(cluster)
     spare = SpareCapacity(cluster)
     room = counter.room_for(vm)
-    up = (node.id for node in cluster.nodes.values() if node.is_up)
+    up = (node.id for node in cluster.up_nodes)
     uncovered = next((node for node in up if not spare.has_room_without(node)), None)
     is_at_maximum = len(cluster.vms) + room.in_all >= cluster.profile.limits.vms
     other = Scarce.CLUSTER if is_at_maximum else Scarce.PLACES

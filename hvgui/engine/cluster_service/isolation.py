@@ -157,7 +157,7 @@ def end(world: World, node: NodeId) -> None:
     world.cluster.put(replace(record, isolated_since_ns=None))
     world.log_event("isolation-ended", f"Cluster node '{record.name}' has exited the isolated state", node=node)
     # Only unmonitored VMs run at this moment. Those on Cluster Shared Volumes are still paused.
-    vms = (world.cluster.vms[vm] for vm in world.cluster.vms_on(node))
+    vms = world.cluster.vms_owned_by(node)
     if any(vm.is_running and vm.highly_available for vm in vms):
         world.log_event("vms-monitored", f"The cluster monitors the VMs on {record.name} again", node=node)
 
@@ -207,7 +207,7 @@ def _period_ends_ns(cluster: Cluster, node: NodeId, since_ns: int) -> list[int]:
 
 def _periods_seconds(cluster: Cluster, node: NodeId) -> list[float]:
     """Return the resiliency periods of the node's clustered VMs, shortest first. 0 means immediate failover."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    vms = cluster.vms_owned_by(node)
     periods = {vm.resiliency_seconds for vm in vms if vm.highly_available}
     # Whether the cause matters is decided once, in `applies`.
     return sorted(

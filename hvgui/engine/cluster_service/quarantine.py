@@ -94,7 +94,7 @@ def applies(cluster: Cluster, node: NodeId) -> bool:
 
 def has_vms_to_drain(cluster: Cluster, node: NodeId) -> bool:
     """Return whether clustered VMs are in the memory of a node."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    vms = cluster.vms_owned_by(node)
     return any(vm.highly_available and vm.state.holds_memory for vm in vms)
 
 

@@ -155,7 +155,7 @@ def check_snapshots(cluster: ClusterRecord) -> None:
         )
         if vm.current_snapshot:
             _check_exist("the snapshot below Now", [vm.current_snapshot], ids)
-        disks = [*vm.disks, *(disk for snapshot in vm.snapshots for disk in snapshot.disks)]
+        disks = [*vm.disks, *vm.checkpoint_disks]
         _check_exist("a frozen disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
         _check_exist("a frozen disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
         sizes = [size for disk in disks for size in (disk.size_bytes, disk.file_bytes, disk.rewritten_bytes)]

@@ -194,7 +194,7 @@ def _ended_elsewhere(_world: World, _operation: Operation) -> End | None:
 
 def _cluster_start_result(world: World, operation: Operation) -> End | None:
     cluster = world.cluster
-    nodes = [node for node in cluster.nodes.values() if node.is_member]
+    nodes = cluster.member_nodes
     starts = any(task.kind is TaskKind.FAILOVER for task in cluster.tasks.values())
     if world.booting_nodes or starts or (world.failed_vms and world.sets_check_ns >= world.now_ns):
         return None

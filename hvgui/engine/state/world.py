@@ -257,7 +257,7 @@ class World(PlainState, kw_only=True, eq=False):
         cluster = self.cluster
         if self.drains[node].kind is DrainKind.PAUSE and free_places(cluster, node) <= 0:
             return False
-        vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
+        vms = cluster.vms_owned_by(node)
         return any(vm.task is None and vm.highly_available for vm in vms)
 
     def retry_failed_vms(self) -> None:

@@ -134,7 +134,7 @@ def _follow_affinity_rules(world: World, volume: Volume) -> None:
     conflict = coordinator_conflict(cluster, volume.id, volume.coordinator)
     if conflict is None or volume.going is not None:
         return
-    able = [node.id for node in cluster.nodes.values() if node.takes_vms and node.id not in world.silent_nodes]
+    able = [node.id for node in cluster.open_nodes if node.id not in world.silent_nodes]
     able = [node for node in able if can_coordinate(cluster, node, volume)]
     to = best_coordinator(cluster, volume, able) if able else volume.coordinator
     if coordinator_conflict(cluster, volume.id, to) is None:
@@ -165,9 +165,7 @@ def spread(world: World, _entry: SpreadDue) -> None:
     They stay in the site of their storage and respect affinity rules.
     """
     cluster = world.cluster
-    volume_counts = {
-        node.id: 0 for node in cluster.nodes.values() if node.takes_vms and node.id not in world.silent_nodes
-    }
+    volume_counts = {node.id: 0 for node in cluster.open_nodes if node.id not in world.silent_nodes}
     movable: list[Volume] = []
     for volume in cluster.volumes.values():
         node = _coming_coordinator(volume)

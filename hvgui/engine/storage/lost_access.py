@@ -91,7 +91,7 @@ def _time_outages(world: World, luns: Iterable[LunId]) -> None:
     """Warn when a volume is back after so long that a real cluster may not start its VMs. The lab starts them."""
     cluster = world.cluster
     since = world.offline_since_ns
-    if not any(node.is_up for node in cluster.nodes.values()):
+    if not cluster.up_nodes:
         since.clear()  # Nothing tries to start VMs, so nothing gives up.
         return
     late = set[LunId]()
@@ -114,7 +114,7 @@ def _time_outages(world: World, luns: Iterable[LunId]) -> None:
 def _possibly_affected(world: World, vms: list[VmId]) -> Iterator[VmId]:
     """Leave out the VMs that are down or sure to run on. That's nearly all of them when a node leaves or joins."""
     cluster, running = world.cluster, VmState.RUNNING
-    working = {node.id for node in cluster.nodes.values() if node.is_up}
+    working = {node.id for node in cluster.up_nodes}
     sound = {volume.id for volume in cluster.volumes.values() if _is_healthy(cluster, volume)}
     for vm in map(cluster.vms.__getitem__, vms):
         if vm.state is not running and vm.task is None and not vm.state.holds_memory:

@@ -102,7 +102,7 @@ def _update_volumes(world: World) -> None:
             details=about_pool(cluster, *online),
         )
     offline = [lun for lun in changed if not cluster.luns[lun].up]
-    if offline and any(node.is_up for node in cluster.nodes.values()):
+    if offline and cluster.up_nodes:
         text = f"{pool_repair.volumes_are(cluster, offline)} offline because {why_offline(cluster, offline[0])}"
         if pool_quorum(cluster).has_quorum:
             world.log_event("pool-volume-offline", text, Level.ERROR, details=about_pool(cluster, *offline))

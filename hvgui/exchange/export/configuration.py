@@ -256,9 +256,9 @@ def exported_vm(
     cluster: Cluster, vm: VirtualMachine, places: dict[str, str], *, configuration_only: bool
 ) -> ExportedVm:
     """Return a VM's record as it is written to the file. `places` is indexed by `file_key`."""
-    snapshot_disks = [disk for snapshot in vm.snapshots for disk in snapshot.disks]
+    snapshot_disks = vm.checkpoint_disks
     files = {file_key(disk): _exported_file(cluster, disk, places) for disk in (*snapshot_disks, *vm.disks)}
-    names = _node_names(cluster)
+    names = cluster.node_names
     networks = cluster.networks
     possible_owners = None
     if vm.possible_owners is not None:
@@ -298,10 +298,6 @@ def _exported_file(cluster: Cluster, disk: VirtualDisk, places: dict[str, str]) 
     elif disk.local_node is not None:
         home = cluster.nodes[disk.local_node].name
     return ExportedFile(disk.path or disk.name, places.get(file_key(disk), ""), home)
-
-
-def _node_names(cluster: Cluster) -> dict[NodeId, str]:
-    return {node.id: node.name for node in cluster.nodes.values()}
 
 
 def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:

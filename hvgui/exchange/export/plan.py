@@ -155,7 +155,7 @@ def _written_bytes(disk: VirtualDisk) -> int:
 
 def _disks(vm: VirtualMachine) -> tuple[PlannedDisk, ...]:
     """Return all disk files of the VM, parents first."""
-    snapshot_disks = [disk for snapshot in vm.snapshots for disk in snapshot.disks]
+    snapshot_disks = vm.checkpoint_disks
     disks = {file_key(disk): disk for disk in (*snapshot_disks, *vm.disks)}
     places: dict[str, str] = {}
     for key, disk in disks.items():

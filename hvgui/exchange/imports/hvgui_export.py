@@ -153,7 +153,7 @@ class _DiskFileChecker:
         self._notes = notes
         self._folder = ImportFolder(folder)
         self._reader = DiskReader(folder)
-        snapshot_disks = [disk for snapshot in vm.snapshots for disk in snapshot.disks]
+        snapshot_disks = vm.checkpoint_disks
         self._disks = {file_key(disk): disk for disk in (*snapshot_disks, *vm.disks)}
 
     def check(self) -> tuple[FoundDisk, ...]:

@@ -561,7 +561,7 @@ def _add_to_cluster(cluster: Cluster, machine: VirtualMachine) -> None:
     macs = iter(free_macs(cluster, machine.owner, sum(not adapter.mac for adapter in machine.adapters)))
     adapters = tuple(adapter if adapter.mac else replace(adapter, mac=next(macs)) for adapter in machine.adapters)
     cluster.put(replace(machine, id=next_id(cluster), adapters=adapters))
-    snapshot_disks = [disk for snapshot in machine.snapshots for disk in snapshot.disks]
+    snapshot_disks = machine.checkpoint_disks
     for disk in (*snapshot_disks, *machine.disks):
         if disk.volume is not None:
             volume = cluster.volumes[disk.volume]

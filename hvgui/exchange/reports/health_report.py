@@ -120,7 +120,7 @@ def free_bytes_of(volume: Volume) -> int:
 
 def _facts(cluster: Cluster) -> Sequence[tuple[str, str]]:
     vms = cluster.vms.values()
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     running = sum(vm.is_running for vm in vms)
     vm_count = ("Virtual machines", f"{running:,} of {len(vms):,} running")
     platform = ("Platform", platform_product(cluster))

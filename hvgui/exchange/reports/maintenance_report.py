@@ -164,7 +164,7 @@ def _is_same_cluster(night: RealNight, forecast: MaintenanceForecast) -> bool:
 
 def _facts(forecast: MaintenanceForecast, cluster: Cluster, lab_name: str) -> Iterator[tuple[str, str]]:
     night = forecast.night
-    members = sum(node.is_member for node in cluster.nodes.values())
+    members = len(cluster.member_nodes)
     running = sum(vm.is_running for vm in cluster.vms.values())
     yield "Cluster", f"{cluster.name}, Windows Server {platform_title(cluster)}"
     noun = "node" if members == 1 else "nodes"

@@ -53,9 +53,7 @@ def can_be_drained(cluster: Cluster, node: NodeId, *more: NodeId, staying_bytes:
     """
     nodes = (node, *more)
     names = quoted_list(node_name(cluster, member) for member in nodes)
-    others = quoted_list(
-        member.name for member in cluster.nodes.values() if member.takes_vms and member.id not in nodes
-    )
+    others = quoted_list(member.name for member in cluster.open_nodes if member.id not in nodes)
     yield f"Assert-Node {names} 'Up', 'Paused'"
     if others:
         yield f"Assert-Node {others} Up"

@@ -64,7 +64,7 @@ def _cluster_settings(request: Request, cluster: Cluster) -> Iterator[_NightSett
 
 @_SETTINGS.register(SetMigrationSettings)
 def _host_settings(request: SetMigrationSettings, cluster: Cluster) -> Iterator[_NightSetting]:
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     for node in members:
         host = quoted(node.name)
         for name in host_settings(cluster, request):

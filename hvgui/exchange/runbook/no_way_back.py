@@ -196,6 +196,6 @@ def _pool_is_repaired(commands: WrittenLines) -> Iterator[str]:
 
 @NO_WAY_BACK.register("Update-ClusterFunctionalLevel", "Update-StoragePool", "Stop-Cluster", "Remove-ClusterNode")
 def _all_nodes_are_up(commands: WrittenLines) -> Iterator[str]:
-    members = (node for node in commands.cluster.nodes.values() if node.is_member)
+    members = commands.cluster.member_nodes
     if names := quoted_list(node.name for node in members if node.state is NodeState.UP):
         yield f"Assert-Node {names} Up"

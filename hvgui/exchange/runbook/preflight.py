@@ -109,7 +109,7 @@ def _with_list(subject: str, switch: str, command: str, rows: list[str]) -> tupl
 
 
 def _nodes(cluster: Cluster) -> Iterator[str]:
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     for node in members:
         first, last = _builds(release_of(cluster, node.id))
         state = _STATES.get(node.state, "Down")

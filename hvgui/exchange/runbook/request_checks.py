@@ -424,7 +424,7 @@ def _quorum_results(request: SetQuorum, _before: Cluster, after: Cluster) -> Ite
 @RESULTS.register(settings.SetMigrationSettings)
 def _migration_settings(request: settings.SetMigrationSettings, _before: Cluster, cluster: Cluster) -> Iterator[str]:
     by_hosts = settings.host_settings(cluster, request)
-    for node in (member for member in cluster.nodes.values() if member.is_member):
+    for node in cluster.member_nodes:
         for name, value in by_hosts.items():
             yield value_is(f"{name} of {node.name}", f"(Get-VMHost {on_host(cluster, node.id)}).{name}", value)
         limit = settings.smb_limit_of(cluster, node.id, request.smb_limit_share)

@@ -50,6 +50,6 @@ def with_switch_parameters(step: RunbookStep, cluster: Cluster) -> RunbookStep:
 
 
 def _has_no_read_switches(cluster: Cluster) -> bool:
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     gaps = [gap_of(cluster, Topic.SWITCHES, node) for node in members]
     return bool(gaps) and all(gap is not None and gap.cause is not GapCause.UNCLEAR for gap in gaps)

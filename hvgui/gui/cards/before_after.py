@@ -120,7 +120,7 @@ class ChangeCards(CardsView):
         lines = tuple(MigrationLine(vm, vm, vms[vm].owner, change.targets[vm], 0.0, change.labels[vm]) for vm in going)
         groups = tuple(
             CardGroup(title, tuple(self._card(change, node.id, going, is_after=is_after) for node in nodes))
-            for title, _, nodes in grouped_nodes([node for node in change.cluster.nodes.values() if node.is_member])
+            for title, _, nodes in grouped_nodes(change.cluster.member_nodes)
         )
         return ClusterPicture(groups, migrations=lines)
 

@@ -104,7 +104,7 @@ class TileCache:
                 return cached
             known = cached.by_vm
         cluster = self._view.cluster
-        records = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
+        records = list(cluster.vms_owned_by(node.id))
         look_of_vm = vm_looks_on(cluster, node.id)
         by_vm = {}
         for vm in records:

@@ -439,7 +439,7 @@ def _drain_result(view: ClusterView, drain: DrainIncident, took: str) -> Status 
         title = tr("The drain of {name} failed after {span}.", name=node.name, span=took)
         text = joined(sentence(drain.last.message), text)
         return Status(title, text, Rating.BAD, actions=tuple(actions), result_of=drain)
-    staying = [vm.name for vm in map(cluster.vms.__getitem__, cluster.vms_on(node.id)) if vm.state.holds_memory]
+    staying = [vm.name for vm in cluster.vms_owned_by(node.id) if vm.state.holds_memory]
     if staying:
         singular = "{names} is still on it."
         plural = "{names} are still on it."

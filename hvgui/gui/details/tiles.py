@@ -112,7 +112,7 @@ def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
 
 def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
     cluster = cluster_view.cluster
-    up = sum(node.is_up for node in cluster.nodes.values())
+    up = len(cluster.up_nodes)
     saving = sum(node.saves_power for node in cluster.nodes.values())
     states = cluster_view.states
     running = states[VmState.RUNNING]
@@ -137,7 +137,7 @@ def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
 
 def _cluster_memory(cluster_view: ClusterView) -> ValueTile:
     """Return the sum of the nodes' tiles, which is also what the overview draws."""
-    nodes = [node for node in cluster_view.cluster.nodes.values() if node.is_up and is_measured(node)]
+    nodes = [node for node in cluster_view.cluster.up_nodes if is_measured(node)]
     used_bytes = sum(memory_used_bytes(cluster_view, node_ref(node.id)) for node in nodes)
     installed_bytes = sum(node.memory_bytes for node in nodes)
     return ValueTile(tr("Memory in use"), part_of(used_bytes, installed_bytes) if nodes else "–")

@@ -75,5 +75,5 @@ def _running_migrations_from(cluster: Cluster, node: NodeId) -> list[Task]:
 
 def _vms_to_migrate(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the VMs that a drain has to migrate. Those that are off change their node at once."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    vms = cluster.vms_owned_by(node)
     return [vm for vm in vms if vm.highly_available and (vm.state.holds_memory or vm.task is not None)]

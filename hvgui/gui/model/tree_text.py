@@ -220,7 +220,7 @@ def branch_text(cluster_view: ClusterView, kind: Kind) -> str:
     if kind is Kind.NODES and is_unanswered(cluster):
         return tr("No answer")
     if kind is Kind.NODES:
-        up = sum(node.is_up for node in cluster.nodes.values())
+        up = len(cluster.up_nodes)
         every = len(cluster.nodes)
         if up == every:
             return tr("{count} up", count=up)

@@ -251,7 +251,7 @@ def quorum_status_text(cluster: Cluster, status: QuorumStatus) -> str:
 
 
 def _isolated_members(cluster: Cluster) -> list[NodeId]:
-    return [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
+    return [node.id for node in cluster.member_nodes if node.state is NodeState.ISOLATED]
 
 
 def vote_of(cluster: Cluster, node: NodeId) -> str:

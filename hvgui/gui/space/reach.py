@@ -95,7 +95,7 @@ def volume_reach(cluster: Cluster, volume: Volume, rates: Mapping[NodeId, float]
     lun = cluster.luns[volume.lun]
     routes = volume_routes(cluster, volume)
     nodes = []
-    for node in _members(cluster):
+    for node in cluster.member_nodes:
         route = routes[node.id]
         role = ""
         if node.id == volume.coordinator and not volume.share:
@@ -130,7 +130,7 @@ def volume_routes(cluster: Cluster, volume: Volume) -> dict[NodeId, NodeRoute]:
 def lun_reach(cluster: Cluster, lun: Lun, rates: Mapping[NodeId, float]) -> StorageReach:
     """Return how the nodes reach a LUN that isn't shared: only its owner does."""
     nodes = []
-    for node in _members(cluster):
+    for node in cluster.member_nodes:
         if node.id == lun.owner:
             route = _route_of(node, lun_access(cluster, node.id, lun))
             nodes.append(NodeReach(node.name, route, node.id, tr("Owner"), bytes_per_second=rates.get(node.id)))
@@ -150,10 +150,6 @@ def _with_looks(cluster: Cluster, reach: StorageReach, storage: Ref) -> StorageR
         for node in reach.nodes
     )
     return replace(reach, nodes=nodes, drawing=look_of(cluster, storage).drawing)
-
-
-def _members(cluster: Cluster) -> list[Node]:
-    return [node for node in cluster.nodes.values() if node.is_member]
 
 
 def _route_of(node: Node, access: Access) -> NodeRoute:

@@ -184,7 +184,7 @@ def without_stand_ins(cluster: Cluster, place: StoragePlace, use: SpaceUse) -> S
 
 def _read_space(cluster: Cluster, place: StoragePlace, space: VmSpace) -> VmSpace:
     vm = cluster.vms[space.vm]
-    frozen = (disk for snapshot in vm.snapshots for disk in snapshot.disks)
+    frozen = vm.checkpoint_disks
     files = (disk for disk in (*vm.disks, *frozen) if place.holds(cluster, disk))
     made_up_bytes = sum(disk.file_bytes for disk in files if is_file_size_assumed(cluster, disk))
     if made_up_bytes:

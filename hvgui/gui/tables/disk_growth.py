@@ -49,5 +49,5 @@ def _holds(counted: _Counted, devices_version: object, volume: Volume) -> bool:
 def _are_sizes_read(cluster: Cluster, volume: Volume) -> bool:
     if source_of(cluster, Topic.VMS).is_stand_in or rests_on_stand_in(cluster, volume, Input.DISK_SIZES):
         return False
-    vms = (cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id))
+    vms = cluster.vms_stored_on(volume.id)
     return not any(source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess for vm in vms)

@@ -58,11 +58,6 @@ class CapacityChange(NamedTuple):
     notes: tuple[str, ...] = ()
 
 
-def members_of(cluster: Cluster) -> list[Node]:
-    """Return the nodes of the cluster."""
-    return [node for node in cluster.nodes.values() if node.is_member]
-
-
 def shrink(cluster: Cluster, vms: Sequence[OversizedVm]) -> CapacityChange:
     """Give oversized VMs their advised size."""
     requests = tuple(request for vm in vms for request in shrink_requests(cluster, vm))
@@ -74,7 +69,7 @@ def shrink(cluster: Cluster, vms: Sequence[OversizedVm]) -> CapacityChange:
 
 def more_memory(cluster: Cluster, memory_bytes: int) -> CapacityChange:
     """Bring the nodes that have less to this much memory."""
-    members = members_of(cluster)
+    members = cluster.member_nodes
     # Windows reports a little less than is installed.
     nodes = [node for node in members if node.memory_bytes < 0.98 * memory_bytes] or members
     where = "each node" if len(nodes) == len(members) else list_names([node.name for node in nodes])
@@ -97,7 +92,7 @@ def _free_names(cluster: Cluster, like: str) -> Iterator[str]:
 
 def sites_of(cluster: Cluster) -> list[str]:
     """Return the sites of the nodes. A cluster without sites has one without a name."""
-    return list(dict.fromkeys(node.site for node in members_of(cluster)))
+    return list(dict.fromkeys(node.site for node in cluster.member_nodes))
 
 
 def _new_nodes(
@@ -106,8 +101,8 @@ def _new_nodes(
     """Return the stages that add nodes. They vote while they join, so too many at once would cost the quorum."""
     hardware = (model.memory_bytes, model.processor, model.sockets) if model else (0, "", 0)  # Else as in `like`.
     places = zip(islice(_free_names(cluster, like.name), count), cycle(sites_of(cluster)))
-    up_count = sum(node.is_up for node in cluster.nodes.values())
-    at_once = max(1, 2 * up_count - len(members_of(cluster)) - 1)
+    up_count = len(cluster.up_nodes)
+    at_once = max(1, 2 * up_count - len(cluster.member_nodes) - 1)
     stages: list[tuple[Request, ...]] = [()] * math.ceil(count / at_once)
     for row, (name, site) in enumerate(places):
         node = NodeId(cluster.last_node_id + 1 + row)
@@ -129,7 +124,7 @@ def more_nodes(cluster: Cluster, count: int, like: Node) -> CapacityChange:
 
 def replacement(cluster: Cluster, model: ReplacementOption, count: int) -> CapacityChange:
     """Add the new nodes, and then drain and evict the old ones, one after the other."""
-    old = members_of(cluster)
+    old = cluster.member_nodes
     pauses: list[Request] = [PauseNode(node.id) for node in old if node.takes_vms]
     stages = [*_new_nodes(cluster, count, old[-1], model), tuple(pauses)]
     for node in old:
@@ -150,7 +145,7 @@ def without_old_nodes(cluster: Cluster, old: Collection[NodeId]) -> Cluster | No
     None: the new nodes don't have the memory for it.
     """
     after = cluster.fork()
-    new = [node.id for node in members_of(cluster) if node.id not in old]
+    new = [node.id for node in cluster.member_nodes if node.id not in old]
     for vm in sorted(cluster.vms.values(), key=lambda vm: -vm.assigned_bytes):
         node = vm.owner if vm.owner in new else max(new, key=after.free_bytes_on)
         disks = tuple(disk for disk in vm.disks if disk.volume is not None)

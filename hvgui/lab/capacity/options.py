@@ -260,7 +260,7 @@ class _Trials:
         if gaps := FailureVerdicts(self._cluster).doubts_on_drains():
             note = f"It isn't known how long a patch night takes, because {gap_clause(self._cluster, gaps[0])}."
             return replace(row, notes=(*row.notes, note))
-        member_count = len(changes.members_of(changed.cluster))
+        member_count = len(changed.cluster.member_nodes)
         if len(night.nodes) < member_count:
             row = replace(row, night_scope=f"{len(night.nodes)} of {member_count} nodes")
         return replace(row, night_seconds=night.seconds, is_night_assumed=are_times_assumed(self._cluster))
@@ -375,7 +375,7 @@ class _Trials:
         cluster = self._cluster
         if not wish.memory_bytes and rests_on_stand_in(cluster, None, Input.NODE_MEMORY):
             return replace(row, refused="The memory of a node wasn't read, so it isn't known which nodes need more.")
-        installed = sorted(node.memory_bytes for node in changes.members_of(cluster))
+        installed = sorted(node.memory_bytes for node in cluster.member_nodes)
         usual = (gib * GIB for gib in _MEMORY_SIZES_GIB)
         # Windows reports a little less than is installed.
         larger = (size for size in usual if installed[0] < 0.98 * size)
@@ -405,7 +405,7 @@ class _Trials:
 
     def _nodes_option(self, wish: NodesOption) -> CapacityOption:
         cluster = self._cluster
-        members = changes.members_of(cluster)
+        members = cluster.member_nodes
         sizes_of_node = (Input.NODE_MEMORY, Input.NODE_PROCESSORS)
         read = [node for node in members if not rests_on_stand_in(cluster, node, *sizes_of_node)]
         largest = max(read or members, key=lambda node: (node.memory_bytes, node.processor.logical, node.id))
@@ -423,7 +423,7 @@ class _Trials:
 
     def _max_new_nodes(self) -> int:
         max_nodes = _MAX_NODES_WITH_POOL if self._cluster.pool.exists else _MAX_NODES
-        return min(max_nodes, self._cluster.profile.limits.nodes) - len(changes.members_of(self._cluster))
+        return min(max_nodes, self._cluster.profile.limits.nodes) - len(self._cluster.member_nodes)
 
     @staticmethod
     def _counts_to_try(wished: int, least: int, most: int) -> Sequence[int]:

@@ -721,7 +721,7 @@ def _basis_lines(
         yield f"Assumed: a node keeps {HOST_RESERVE_FORMULA} for itself."
     if not has_real_loads(cluster):
         yield "The processor loads are those of the lab, and weren't measured for a week."
-    if absent := [node.name for node in cluster.nodes.values() if node.is_member and not node.takes_vms]:
+    if absent := [node.name for node in cluster.member_nodes if not node.takes_vms]:
         yield f"Not counted, because no VMs can move there now: {list_names(absent)}."
     returning = {vm.id for vm in returning_vms(cluster)}
     if returning:

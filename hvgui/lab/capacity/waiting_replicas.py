@@ -50,7 +50,7 @@ class WaitingReplicas(NamedTuple):
 def waiting_replicas(cluster: Cluster) -> WaitingReplicas:
     """Place each replica on the node that it fills best, the largest first. No running VM moves or gives up memory."""
     replicas = sorted((vm for vm in cluster.vms.values() if vm.is_replica), key=lambda vm: -vm.memory_bytes)
-    nodes = [node for node in cluster.nodes.values() if node.is_member and node.takes_vms] if replicas else []
+    nodes = [node for node in cluster.member_nodes if node.takes_vms] if replicas else []
     free = {node.id: max(0, cluster.free_bytes_on(node.id)) for node in nodes}
     free_bytes = sum(free.values())
     without_room = []

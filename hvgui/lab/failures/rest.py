@@ -112,7 +112,7 @@ def _disk_timeouts_matter(world: World) -> bool:
     memory that is freed. It needn't for VMs whose SAN has failed, because they only go from paused to failed.
     """
     cluster = world.cluster
-    nodes = [node.id for node in cluster.nodes.values() if node.is_up]
+    nodes = [node.id for node in cluster.up_nodes]
     is_reached: dict[tuple[VolumeId | None, LunId | None], bool] = {}
 
     def is_accessible(disk: VirtualDisk) -> bool:

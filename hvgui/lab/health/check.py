@@ -20,7 +20,6 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.past_readings import Reading
 from hvgui.cluster.records.vms import Priority
-from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidationReport
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, is_looked_for
@@ -75,8 +74,6 @@ _Finders = dict[str, Callable[[], Iterable[HealthFinding]]]
 _MAX_DRIVE_TRIALS = 4
 _REAL_FIRST_LOOK_CACHE = RealFindings()
 _REAL_CHECK_CACHE = RealFindings()
-_SEVERITIES = [severity.value for severity in HealthSeverity]
-"""The worst first."""
 _COVERING_KEYS = {
     "full-nodes:memory": "no-reserve",
     "full-nodes:processors": "overload:processors",
@@ -263,7 +260,7 @@ def _highest_vm_priority(cluster: Cluster, finding: HealthFinding) -> Priority:
 
 def _sort_key(finding: HealthFinding) -> tuple[bool, int, int, float, int]:
     days = inf if finding.days_left is None else finding.days_left
-    return finding.is_accepted, _SEVERITIES.index(finding.severity.value), finding.urgency, days, -finding.vms_affected
+    return finding.is_accepted, finding.severity.place, finding.urgency, days, -finding.vms_affected
 
 
 def _with_unique_keys(findings: Iterable[HealthFinding]) -> Iterator[HealthFinding]:

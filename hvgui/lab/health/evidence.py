@@ -80,12 +80,12 @@ class HealthEvidence:
     @cached_property
     def up(self) -> list[Node]:
         """Return the nodes that could fail."""
-        return [node for node in self.cluster.nodes.values() if node.is_up]
+        return self.cluster.up_nodes
 
     @cached_property
     def absent(self) -> list[Node]:
         """Return the members that take no VMs, other than to save power."""
-        members = (node for node in self.cluster.nodes.values() if node.is_member)
+        members = self.cluster.member_nodes
         return [node for node in members if not node.takes_vms and not node.saves_power]
 
     @cached_property
@@ -130,7 +130,7 @@ class HealthEvidence:
     @cached_property
     def bound(self) -> dict[VmId, Stay]:
         """Return the running clustered VMs that a drain can't move, however much memory is free."""
-        if sum(node.is_member for node in self.cluster.nodes.values()) <= 1:
+        if len(self.cluster.member_nodes) <= 1:
             return {}
         return {vm: stay for node in self.up for vm, stay in bound_vms(self.cluster, node.id).items()}
 

@@ -124,7 +124,7 @@ def only_in_lab(
         for finding in lacking.values()
         if not _is_accepted(lab, finding) and not _has_got_worse(finding, open_in_lab)
     )
-    return tuple(sorted(still_open, key=lambda finding: list(HealthSeverity).index(finding.severity)))
+    return tuple(sorted(still_open, key=lambda finding: finding.severity.place))
 
 
 def _is_accepted(lab: Cluster, finding: HealthFinding | RealFinding) -> bool:

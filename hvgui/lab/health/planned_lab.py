@@ -82,7 +82,7 @@ def preview_lab(plan: LabPlan, on_progress: Progress = lambda _: None) -> LabPre
 
 
 def _preview_node(cluster: Cluster, node: Node) -> PreviewNode:
-    vms = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
+    vms = list(cluster.vms_owned_by(node.id))
     return PreviewNode(node, cluster.free_bytes_on(node.id), tuple((vm.id, vm.name, vm.memory_bytes) for vm in vms))
 
 

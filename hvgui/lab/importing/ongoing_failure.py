@@ -79,7 +79,7 @@ def with_ongoing_failure(record: ClusterRecord, fates: Mapping[NodeId, NodeFate]
         else:
             _cut_off(cluster, node)
     if _is_cluster_silent(record) and not quorum_status(cluster).active:
-        for node in [node.id for node in cluster.nodes.values() if node.is_up]:
+        for node in [node.id for node in cluster.up_nodes]:
             _take_out(cluster, node, NodeState.ISOLATED)
     return cluster.record()
 
@@ -99,7 +99,7 @@ def _take_out(cluster: Cluster, node: NodeId, state: NodeState) -> None:
     """Take a node out of the cluster. Its VMs fail, except those that aren't clustered if it still has power."""
     was_paused = cluster.nodes[node].state is NodeState.PAUSED
     cluster.put(replace(cluster.nodes[node], state=state, service=ServiceState.RUNNING, resumes_paused=was_paused))
-    for vm in [cluster.vms[vm] for vm in cluster.vms_on(node)]:
+    for vm in list(cluster.vms_owned_by(node)):
         if vm.state.holds_memory and (vm.highly_available or state is NodeState.DOWN):
             failed = replace(as_failed(cluster.profile, vm), lacks_room=False, read_fault=None)
             cluster.put(replace(failed, seen_features=(), booted_vendor=""))
@@ -108,7 +108,7 @@ def _take_out(cluster: Cluster, node: NodeId, state: NodeState) -> None:
 def _cut_off(cluster: Cluster, node: NodeId) -> None:
     if cluster.nodes[node].is_up:
         _take_out(cluster, node, NodeState.ISOLATED)
-    if not all(can_communicate(cluster, node, other.id) for other in cluster.nodes.values() if other.is_up):
+    if not all(can_communicate(cluster, node, other.id) for other in cluster.up_nodes):
         return  # The links that were read explain it.
     for link in list(cluster.links.values()):
         if link.node == node and cluster.networks[link.network].role is not NetworkRole.NONE:

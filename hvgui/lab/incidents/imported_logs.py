@@ -114,7 +114,7 @@ def _account_of_packed_logs(packed_logs: bytes, cluster: Cluster, zero_ms: int) 
     from hvgui.lab.incidents.from_logs.account import account_of_logs  # noqa: PLC0415  other labs don't wait for it
 
     happened = account_of_logs(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)
-    absent = (node.name for node in cluster.nodes.values() if node.is_member and not node.is_up)
+    absent = (node.name for node in cluster.member_nodes if not node.is_up)
     failed = (vm.name for vm in cluster.vms.values() if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL))
     return replace(happened, absent_when_read=tuple(absent), failed_when_read=tuple(failed))
 

@@ -148,9 +148,7 @@ class _ObstacleFindings(FindingMaker):
 
 def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFinding]:
     """Yield what is unusual about the cluster or the choices, but is no trouble."""
-    away = [
-        node.id for node in cluster.nodes.values() if node.is_member and not node.is_up and node.id not in choices.nodes
-    ]
+    away = [node.id for node in cluster.member_nodes if not node.is_up and node.id not in choices.nodes]
     if away:
         is_not = "isn't" if len(away) == 1 else "aren't"
         text = f"{node_names(cluster, away, 3)} {is_not} up, and {is_not} part of this plan."

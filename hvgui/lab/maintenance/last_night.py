@@ -116,7 +116,7 @@ def _as_known_before(world: World, night: PastNight) -> World:
 def _choices(world: World, night: PastNight) -> MaintenanceChoices:
     """Return the plan of the night, on the next such weekday, so that guests have the same load. Raises PlanError."""
     cluster = world.cluster
-    ids = {node.name.casefold(): node.id for node in cluster.nodes.values() if node.is_member}
+    ids = {node.name.casefold(): node.id for node in cluster.member_nodes}
     if missing := [turn.node for turn in night.turns if turn.node.casefold() not in ids]:
         raise PlanError(f"The lab's cluster doesn't have {list_names(missing, 3)}.")
     weekday = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")[night.start.weekday()]

@@ -221,7 +221,7 @@ def _redundancy_advice(
     if not has_quorum:
         # Without dynamic quorum, one of three nodes and a witness have only half of the votes.
         least = 3 if cluster.profile.features.dynamic_quorum else 4
-        is_large_enough = sum(node.is_member for node in cluster.nodes.values()) >= least
+        is_large_enough = len(cluster.member_nodes) >= least
         if is_large_enough and not quorum_status(cluster).has_witness:
             return "To prevent it, add a witness or nodes."
         return "To prevent it, add nodes."

@@ -168,7 +168,7 @@ def _shares_of(world: World, vm_demands: Column) -> Column:
 
 
 def _point(world: World, second: int, shares: Column) -> _Point:
-    up = [node.id for node in world.cluster.nodes.values() if node.is_up and node.id < shares.shape[1]]
+    up = [node.id for node in world.cluster.up_nodes if node.id < shares.shape[1]]
     known = np.full(shares.shape, np.nan)
     known[:, up] = shares[:, up]
     return _Point(second, known, balances_itself(world.cluster))

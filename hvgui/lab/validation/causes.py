@@ -140,7 +140,7 @@ def links_of(cluster: Cluster, finding: ValidationFinding) -> list[Link]:
 
 def carries_migrations(cluster: Cluster, link: Link) -> bool:
     """Return whether a drain of a link's node uses that link."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(link.node))
+    vms = cluster.vms_owned_by(link.node)
     vm = next((vm for vm in vms if vm.is_running), None)
     if vm is None:
         return False

@@ -153,10 +153,9 @@ def _quorum_advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[Va
         # The finding is as serious as in Health, but Windows supports such a cluster, so its test doesn't fail.
         yield replace(from_finding(single_node(cluster), "single-node"), verdict=Verdict.WARNING)
     elif model is QuorumModel.DISK_ONLY:
-        text = "Only the disk witness has a vote."
         yield warning_finding(
             cluster.name,
-            text,
+            "Only the disk witness has a vote.",
             "Use a node majority model with a witness.",
             code="disk-only-quorum",
             consequence="If it fails, the cluster stops, regardless of the number of nodes.",
@@ -164,10 +163,9 @@ def _quorum_advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[Va
     elif subject.no_witness is not None:
         yield from_finding(subject.no_witness, "no-witness")
     elif nodes % 2 == 1 and model.has_witness and not cluster.profile.features.dynamic_quorum:
-        text = f"With {nodes} nodes, the witness makes the number of votes even."
         yield warning_finding(
             cluster.name,
-            text,
+            f"With {nodes} nodes, the witness makes the number of votes even.",
             "Use Node Majority.",
             code="needless-witness",
             consequence="That doesn't improve availability.",

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Iterator
-from functools import cached_property
+from functools import cached_property, partial
 from itertools import chain, islice
 from typing import TypeVar
 
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.network import Link, Network, NetworkRole
+from hvgui.cluster.records.network import Link, Network
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
@@ -92,7 +92,7 @@ class ValidatedCluster:
     @cached_property
     def members(self) -> tuple[Node, ...]:
         """Return the nodes that belong to the cluster, up or down."""
-        return tuple(node for node in self.cluster.nodes.values() if node.is_member)
+        return tuple(self.cluster.member_nodes)
 
     @cached_property
     def silent_nodes(self) -> tuple[Node, ...]:
@@ -103,7 +103,7 @@ class ValidatedCluster:
     @cached_property
     def networks(self) -> tuple[Network, ...]:
         """Return the networks that the cluster may use."""
-        return tuple(network for network in self.cluster.networks.values() if network.role is not NetworkRole.NONE)
+        return tuple(self.cluster.used_networks)
 
     def link(self, node: NodeId, network: NetworkId) -> Link | None:
         """Return a node's link to a network. None: it's missing or down."""
@@ -327,7 +327,8 @@ APPLIES_BY: dict[Need, bases.Bases] = {
 # Creating findings
 
 
-def failure_finding(
+def _trouble_finding(
+    verdict: Verdict,
     about: str,
     sentence: str,
     remedy: str = "",
@@ -337,30 +338,18 @@ def failure_finding(
     consequence: str = "",
     detail: str = "",
 ) -> ValidationFinding:
-    """Return a finding that makes the test fail.
+    """Return a finding that gives its test a verdict.
 
     `about` names what it concerns, and `of` has the records of that. `sentence` is its title, and `detail` has figures
     or lists. `code` identifies the cause for programs.
     """
     text = " ".join(filter(None, (sentence, consequence, detail)))
     title = sentence.removesuffix(".")
-    return ValidationFinding(Verdict.FAILED, about, text, remedy, code, examined(of), title, consequence)
+    return ValidationFinding(verdict, about, text, remedy, code, examined(of), title, consequence)
 
 
-def warning_finding(
-    about: str,
-    sentence: str,
-    remedy: str = "",
-    *,
-    code: str = "",
-    of: Iterable[Examined] = (),
-    consequence: str = "",
-    detail: str = "",
-) -> ValidationFinding:
-    """Return a finding that is a warning. The arguments are those of `failure_finding`."""
-    text = " ".join(filter(None, (sentence, consequence, detail)))
-    title = sentence.removesuffix(".")
-    return ValidationFinding(Verdict.WARNING, about, text, remedy, code, examined(of), title, consequence)
+failure_finding = partial(_trouble_finding, Verdict.FAILED)
+warning_finding = partial(_trouble_finding, Verdict.WARNING)
 
 
 def examined(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:

@@ -102,10 +102,9 @@ def _check_configuration(subject: ValidatedCluster) -> Iterator[ValidationFindin
     yield from _check_iscsi_traffic(subject)
     for node in subject.nodes:
         if is_misconfigured(subject.cluster, node, Misconfiguration.MIGRATION_NETWORK):
-            text = f"{node.name} accepts no live migrations on the networks that the cluster prefers."
             yield warning_finding(
                 node.name,
-                text,
+                f"{node.name} accepts no live migrations on the networks that the cluster prefers.",
                 "Select the same networks for live migration in the cluster and on its nodes.",
                 code="migration-network",
                 consequence="They use the management network.",
@@ -119,10 +118,9 @@ def _check_direct_cables(subject: ValidatedCluster) -> Iterator[ValidationFindin
     lacking = pairs_without_cable(cluster, (node.id for node in subject.nodes))
     for pair in lacking:
         ends = " and ".join(map(subject.name, pair))
-        text = f"{ends} aren't cabled to each other, although other nodes are."
         yield failure_finding(
             ends,
-            text,
+            f"{ends} aren't cabled to each other, although other nodes are.",
             "Without a switch, connect every pair of nodes directly.",
             code="missing-cable",
             consequence="Their storage and migration traffic has no direct path.",

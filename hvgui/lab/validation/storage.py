@@ -344,20 +344,18 @@ def _check_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     if not lun.up:
         yield from_statement(lun_statement(cluster, lun), lun.name, (lun,), fails_test=True)
     elif cut_off_nodes:
-        text = f"{names_text(cut_off_nodes)} can't access the disk witness {lun.name}."
         yield failure_finding(
             lun.name,
-            text,
+            f"{names_text(cut_off_nodes)} can't access the disk witness {lun.name}.",
             "Present the LUN to all nodes, and restore its path and storage system.",
             code="witness-disk-inaccessible" if cluster.sans[lun.san].up else "lun-offline",
             consequence="They can't count on its vote.",
             of=(lun,),
         )
     if lun.size_bytes < MIN_WITNESS_BYTES:
-        text = f"The disk witness {lun.name} has only {format_bytes(lun.size_bytes)}."
         yield warning_finding(
             lun.name,
-            text,
+            f"The disk witness {lun.name} has only {format_bytes(lun.size_bytes)}.",
             "Use a larger disk.",
             code="witness-small",
             consequence="At least 512 MB is recommended.",
@@ -376,10 +374,9 @@ def _check_external_witness(subject: ValidatedCluster) -> Iterator[ValidationFin
         return
     cut_off_nodes = [node.name for node in subject.nodes if not reaches_witness(subject.cluster, node.id)]
     if cut_off_nodes:
-        text = f"{names_text(cut_off_nodes)} can't access {name}."
         yield failure_finding(
             name,
-            text,
+            f"{names_text(cut_off_nodes)} can't access {name}.",
             "Restore their links to the client network.",
             code="witness-inaccessible",
             consequence="They can't count on its vote.",
@@ -518,20 +515,18 @@ def _check_volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterato
     lun = cluster.luns[volume.lun]
     excluded_nodes = _nodes_not_presented_to(subject, lun)
     if excluded_nodes:
-        text = f"{volume.name} is on {lun.name}, which isn't presented to {names_text(excluded_nodes)}."
         yield failure_finding(
             volume.name,
-            text,
+            f"{volume.name} is on {lun.name}, which isn't presented to {names_text(excluded_nodes)}.",
             "Present the LUN to all nodes.",
             code="lun-not-presented",
             consequence="The other nodes can't own it, and have no direct access.",
             of=(volume,),
         )
     if not is_working(cluster, volume.coordinator):
-        text = f"The coordinator of {volume.name}, {subject.name(volume.coordinator)}, is down."
         yield failure_finding(
             volume.name,
-            text,
+            f"The coordinator of {volume.name}, {subject.name(volume.coordinator)}, is down.",
             "Move the volume to another node, or bring the coordinator up.",
             code="node-not-up",
             of=(volume,),
@@ -562,10 +557,9 @@ def _check_csv_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding
     name = subject.cluster.name
     networks = redirection_networks(subject.cluster)
     if not networks:
-        text = "No network that allows cluster communication can be used for redirected access."
         yield failure_finding(
             name,
-            text,
+            "No network that allows cluster communication can be used for redirected access.",
             "Allow cluster communication on a network.",
             code="no-redirection-network" if subject.networks else "no-cluster-network",
             consequence="A node that loses its storage path loses its volumes.",

@@ -164,10 +164,9 @@ def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             if link.bytes_per_second < advised_speed and subject.knows_speed(link):
                 nodes_by_slow_network.setdefault((network.name, link.bytes_per_second), []).append(node.name)
     for name, nodes in nodes_by_only_network.items():
-        text = f"{name} is the only storage network of {names_text(nodes)}."
         yield warning_finding(
             name,
-            text,
+            f"{name} is the only storage network of {names_text(nodes)}.",
             "Connect every node to two networks that only allow cluster communication.",
             code="single-storage-network",
             consequence="One broken link or device interrupts the storage traffic of a node.",

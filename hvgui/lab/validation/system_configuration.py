@@ -92,10 +92,9 @@ def _check_versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
         vms = [vm.name for vm in subject.cluster.vms.values() if _is_too_old(subject.cluster, vm)]
         if vms:
-            text = f"{upgraded_names} can't run {names_text(vms)} because the configuration version is too old."
             yield warning_finding(
                 upgraded_names,
-                text,
+                f"{upgraded_names} can't run {names_text(vms)} because the configuration version is too old.",
                 "Shut them down, and update their configuration version.",
                 code="vm-version-too-old",
                 consequence="They can't run on the upgraded nodes.",
@@ -133,10 +132,9 @@ def _check_domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         and not any(node.domain for node in nodes)
     ):
         if level < LIVE_WORKGROUPS_FROM:
-            text = "No node is joined to a domain."
             yield warning_finding(
                 subject.cluster.name,
-                text,
+                "No node is joined to a domain.",
                 "Join all nodes to the same domain.",
                 code="workgroup",
                 consequence="Virtual machines can't live migrate in such a cluster before Windows Server 2025.",
@@ -145,10 +143,9 @@ def _check_domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     domains = {node.domain.lower() for node in nodes if node.domain}
     for node in nodes:
         if not node.domain:
-            text = f"{node.name} isn't joined to a domain."
             yield failure_finding(
                 node.name,
-                text,
+                f"{node.name} isn't joined to a domain.",
                 "Join the node to the domain of the other nodes.",
                 code="no-domain",
                 consequence="It can't join the cluster again.",
@@ -181,10 +178,9 @@ def _check_domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _check_drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
-            text = f"{node.name} has unsigned drivers: {names_text(node.installation.unsigned_drivers)}."
             yield warning_finding(
                 node.name,
-                text,
+                f"{node.name} has unsigned drivers: {names_text(node.installation.unsigned_drivers)}.",
                 "Install signed drivers from their manufacturers.",
                 code="unsigned-drivers",
                 consequence="Their origin can't be verified.",
@@ -195,10 +191,9 @@ def _check_drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _check_cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.cluster_service_automatic:
-            text = f"The Cluster service of {node.name} doesn't start automatically."
             yield failure_finding(
                 node.name,
-                text,
+                f"The Cluster service of {node.name} doesn't start automatically.",
                 "Set its start type to Automatic.",
                 code="service-not-automatic",
                 consequence="The node stays out of the cluster after a restart.",
@@ -226,10 +221,9 @@ def _check_required_services(subject: ValidatedCluster) -> Iterator[ValidationFi
 def _check_memory_dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.memory_dump:
-            text = f"{node.name} doesn't save a memory dump."
             yield warning_finding(
                 node.name,
-                text,
+                f"{node.name} doesn't save a memory dump.",
                 "Select a kernel memory dump under Startup and Recovery.",
                 code="no-memory-dump",
                 consequence="If Windows stops unexpectedly, the cause can't be analyzed.",
@@ -240,10 +234,9 @@ def _check_memory_dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]
 def _check_virtualization(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.hardware_virtualisation:
-            text = f"{node.name} has no hardware virtualization, or it is disabled in the firmware."
             yield failure_finding(
                 node.name,
-                text,
+                f"{node.name} has no hardware virtualization, or it is disabled in the firmware.",
                 "Enable Intel VT or AMD-V, or use another processor.",
                 code="no-virtualization",
                 consequence="Virtual machines can't start there.",
@@ -273,10 +266,9 @@ def _check_processor_features(subject: ValidatedCluster) -> Iterator[ValidationF
     if needs_slat(subject.cluster.profile):
         for node in nodes:
             if not node.processor.slat:
-                text = f"The processors of {node.name} lack Second Level Address Translation."
                 yield failure_finding(
                     node.name,
-                    text,
+                    f"The processors of {node.name} lack Second Level Address Translation.",
                     "Replace the processors.",
                     code="no-slat",
                     consequence="Hyper-V of this release requires it.",
@@ -284,10 +276,9 @@ def _check_processor_features(subject: ValidatedCluster) -> Iterator[ValidationF
                 )
     elif len({node.processor.slat for node in nodes}) > 1:
         without = names_text(node.name for node in nodes if not node.processor.slat)
-        text = f"{without} has no Second Level Address Translation."
         yield warning_finding(
             without,
-            text,
+            f"{without} has no Second Level Address Translation.",
             "Use processors with SLAT in all nodes.",
             code="uneven-slat",
             consequence="Virtual machines need more memory and processor time there.",

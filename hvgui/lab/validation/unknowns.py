@@ -86,7 +86,7 @@ def of_nodes(phrase: str, is_lacking: Callable[[Cluster, Node], bool]) -> Basis:
     """Return the basis for a value that each node should have."""
 
     def unknown(cluster: Cluster) -> Iterator[UnknownFact]:
-        nodes = (node for node in cluster.nodes.values() if node.is_member and is_lacking(cluster, node))
+        nodes = (node for node in cluster.member_nodes if is_lacking(cluster, node))
         return _unknown_fact_of_objects(phrase, tuple(ValidatedObject("node", node.name, node.id) for node in nodes))
 
     return unknown

@@ -69,10 +69,9 @@ def _check_possible_owners(subject: ValidatedCluster) -> Iterator[ValidationFind
             yield from_finding(one_owner(subject.cluster, vm, stays_offline=True), "one-owner")
         impossible_preferred = [subject.name(node) for node in vm.preferred_owners if node not in possible]
         if impossible_preferred and possible:
-            text = f"{names_text(impossible_preferred)} is a preferred owner of {vm.name}, but not a possible owner."
             yield warning_finding(
                 vm.name,
-                text,
+                f"{names_text(impossible_preferred)} is a preferred owner of {vm.name}, but not a possible owner.",
                 "Add it to the possible owners, or remove it from the preferred owners.",
                 code="one-owner" if len(possible) == 1 else "preferred-not-possible",
                 consequence="The preference has no effect.",
@@ -83,9 +82,8 @@ def _check_possible_owners(subject: ValidatedCluster) -> Iterator[ValidationFind
 def _check_storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for clustered VMs with disks on a node's local storage. They can't move, and fail with the node."""
     cluster = subject.cluster
-    with_local_disks = {vm.id for vm in subject.clustered_vms for disk in vm.disks if disk.local_node is not None}
     for vm in subject.each(subject.clustered_vms):
-        if vm.id in with_local_disks:
+        if vm.has_local_disk:
             yield from_finding(local_disk(cluster, vm, stays_offline=True), "local-disk", fails_test=True)
         elif binding_files(vm):
             yield from_finding(local_file(cluster, vm, stays_offline=True), "local-disk", fails_test=True)
@@ -207,10 +205,9 @@ def _check_current_owners(subject: ValidatedCluster) -> Iterator[ValidationFindi
     """Check for running VMs on a node that isn't a possible owner."""
     for vm in subject.each(subject.clustered_vms):
         if vm.possible_owners and vm.owner not in vm.possible_owners:
-            text = f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners."
             yield warning_finding(
                 vm.name,
-                text,
+                f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners.",
                 "Migrate it, or add the node to its possible owners.",
                 code="on-impossible-owner",
                 consequence="It can't return there after it has moved.",

@@ -214,7 +214,7 @@ class PracticeProgram:
         return self._random.choice(vms) if vms else None
 
     def _random_node(self, excluded: NodeId | None = None) -> Node | None:
-        nodes = [node for node in self._cluster.nodes.values() if node.takes_vms and node.id != excluded]
+        nodes = [node for node in self._cluster.open_nodes if node.id != excluded]
         return self._random.choice(nodes) if nodes else None
 
     def _node_to_spare(self) -> Node | None:

@@ -140,7 +140,7 @@ class SimulatedCluster:
     def _note_changes(self) -> None:
         self._note_instant()
         cluster = self.world.cluster
-        members = (node for node in cluster.nodes.values() if node.is_member)
+        members = cluster.member_nodes
         self._noticed = {node.id: self._as_noticed(node) for node in members}
         self._jobs.forget_old()
 

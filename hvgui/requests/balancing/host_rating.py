@@ -581,7 +581,7 @@ class _NodeTraffic(msgspec.Struct, frozen=True):
 
 
 def _measure_traffic(cluster: Cluster, node: NodeId) -> _NodeTraffic:
-    vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
+    vms = cluster.vms_owned_by(node)
     guests = tuple([vm for vm in vms if vm.state.holds_memory])
     usual_rates = [_usual_traffic(vm) for vm in guests]
     links = (cluster.links.get((node, network)) for network in cluster.networks)

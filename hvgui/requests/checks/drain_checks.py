@@ -100,7 +100,7 @@ def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
 
     That is by priority, and then those with the fewest possible owners first.
     """
-    vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
+    vms = cluster.vms_owned_by(node)
     remaining = [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
     member_count = len(members(cluster))
 
@@ -125,7 +125,7 @@ def is_interrupted_by_settings(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 def not_clustered(cluster: Cluster, node: NodeId) -> list[VmId]:
     """Return the nonclustered VMs on a node, which a drain never moves."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    vms = cluster.vms_owned_by(node)
     return [vm.id for vm in vms if not vm.highly_available and vm.state.holds_memory]
 
 
@@ -222,7 +222,7 @@ def _local_disk_problems(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> 
 
 
 def _has_local_disk(vm: VirtualMachine) -> bool:
-    return any(disk.local_node is not None for disk in vm.disks)
+    return vm.has_local_disk
 
 
 def _live_only_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:

@@ -262,7 +262,7 @@ def _tpm_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         return
     hosts = [cluster.nodes[vm.owner]]
     if vm.highly_available:
-        hosts = [node for node in cluster.nodes.values() if node.is_member]
+        hosts = cluster.member_nodes
     locked = [node.id for node in hosts if not can_unlock_tpm(node, vm)]
     if locked:
         text = f"{vm.name} can't start on {node_names(cluster, locked, 3)} without the certificates of its virtual TPM."
@@ -331,6 +331,6 @@ def mobility_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]
             others = vm_names(cluster, cluster.vms_on_lun(lun))
             text = f"{vm.name} will share {cluster.luns[lun].name} with {others}, so none of them can be live migrated."
             yield warning("shared-lun", text, "Use a Cluster Shared Volume, or a LUN for each.")
-    if vm.highly_available and any(disk.local_node is not None for disk in vm.disks):
+    if vm.highly_available and vm.has_local_disk:
         text = f"{vm.name} will be stored on its node's local disk, so it can't fail over."
         yield warning("local-disk", text, "Select a Cluster Shared Volume.")

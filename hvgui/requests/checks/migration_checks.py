@@ -218,7 +218,7 @@ def _vcpu_ratio_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tu
         return ()
     if cluster.vcpus_on(to) + vm.vcpus <= min_vcpus(cluster, cluster.nodes[to]):
         return ()
-    guests = [cluster.vms[other] for other in cluster.vms_on(to)]
+    guests = list(cluster.vms_owned_by(to))
     running = [guest for guest in guests if guest.state.holds_memory]
     return tuple(ratio_problems(cluster, cluster.nodes[to], [*running, vm]))
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster, remembered
-from hvgui.cluster.records.network import GIGABIT, SLOW_LINK, Network, NetworkRole
+from hvgui.cluster.records.network import GIGABIT, SLOW_LINK, Network
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.connectivity import are_joined
@@ -54,7 +54,7 @@ def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
 
 @remembered
 def _in_usual_order(cluster: Cluster, prefers_faster: bool) -> tuple[Network, ...]:
-    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    usable = cluster.used_networks
     cluster_network = min(usable, key=lambda network: (network.metric, network.id), default=None)
     speed = _speeds(cluster) if prefers_faster else {}
 
@@ -160,7 +160,7 @@ def faster_network(cluster: Cluster, source: NodeId, to: NodeId, used: Network) 
 
 @remembered
 def _fastest_network(cluster: Cluster, source: NodeId, to: NodeId) -> Network | None:
-    usable = (network for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
+    usable = cluster.used_networks
     joining = (network for network in usable if are_joined(cluster, network.id, source, to))
     accepted = (network for network in joining if not _refusing_nodes(cluster, network, (source, to)))
     return max(accepted, key=lambda network: speed_between(cluster, source, to, network), default=None)

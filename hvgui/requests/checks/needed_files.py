@@ -54,11 +54,11 @@ def unread_user_warnings(cluster: Cluster, vm: VirtualMachine | None, files: str
 
 @remembered_until("doubt_changes")
 def _vms_with_unread_files(cluster: Cluster) -> list[VmId]:
-    unread = []
-    for vm in cluster.vms.values():
-        if vm.protection.has_unread_chain or (not vm.disks and source_of(cluster, RecordFact.DISK_LIST, vm).is_guess):
-            unread.append(vm.id)
-    return unread
+    return [
+        vm.id
+        for vm in cluster.vms.values()
+        if vm.protection.has_unread_chain or (not vm.disks and source_of(cluster, RecordFact.DISK_LIST, vm).is_guess)
+    ]
 
 
 def written_parent_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

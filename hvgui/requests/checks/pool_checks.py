@@ -248,7 +248,7 @@ def addition_problems(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
     pool = cluster.pool
     if not pool.exists or node in pool.nodes:
         return ()
-    if len({*pool.nodes, *(node.id for node in cluster.nodes.values() if node.is_member)}) >= MAX_POOL_NODES:
+    if len({*pool.nodes, *(node.id for node in cluster.member_nodes)}) >= MAX_POOL_NODES:
         text = f"Storage Spaces Direct supports up to {MAX_POOL_NODES} nodes."
         return (Problem("too-many-nodes", text, "Evict a node and remove its server first."),)
     if nested := [volume.lun for volume in pool.volumes if volume.resiliency.is_nested]:

@@ -31,7 +31,7 @@ def _runs_azure_local(node: Node) -> bool:
 
 def network_atc_problems(cluster: Cluster) -> tuple[Problem, ...]:
     """Return the warning for a change of the number or the networks of migrations, if a node runs Azure Local."""
-    if not any(_runs_azure_local(node) for node in cluster.nodes.values() if node.is_member):
+    if not any(_runs_azure_local(node) for node in cluster.member_nodes):
         return ()
     text = "Azure Local supports changing the number and the networks of migrations only through Network ATC."
     return (warning("network-atc", text, "Change them there on the real cluster."),)

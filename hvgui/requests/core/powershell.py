@@ -372,7 +372,7 @@ def on_file(cluster: Cluster, node: NodeId | None, command: str, path: str) -> s
         return with_path("", command, quoted(path), is_share=True)  # these commands run on a node anyway
     host = node
     if host is None:
-        host = next((other.id for other in cluster.nodes.values() if other.is_up), NodeId(0))
+        host = next((other.id for other in cluster.up_nodes), NodeId(0))
     return with_path(quoted(_node_name(cluster, host)), command, quoted(path), is_share=is_on_share(path))
 
 

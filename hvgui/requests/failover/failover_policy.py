@@ -163,7 +163,7 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
         return (f"foreach ($resource in @({resources})) {{", *indented(*change), "}")
 
     def _possible_names(self, cluster: Cluster) -> list[str]:
-        members = (node.id for node in cluster.nodes.values() if node.is_member)
+        members = (node.id for node in cluster.member_nodes)
         return [node_name(cluster, node) for node in self.possible or members]
 
 

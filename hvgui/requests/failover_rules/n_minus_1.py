@@ -159,7 +159,7 @@ class SpareCapacity:
         self.before_tasks = cluster
         """The cluster in which VMs that are on their way are still on their old nodes."""
         self.cluster = cluster = _after_tasks(cluster)
-        self.hosts = [node.id for node in cluster.nodes.values() if node.takes_vms]
+        self.hosts = [node.id for node in cluster.open_nodes]
         self._alive = [node for node in cluster.nodes if is_alive(cluster, node)]
         self._rooms = Rooms(cluster)
         self.room: _Numbers = np.array([self._room_on(node) for node in self.hosts], dtype=np.float64).reshape(-1, 3)
@@ -335,7 +335,7 @@ class SpareCapacity:
     def _spare_bytes_on(self, node: NodeId) -> int:
         """Return the most that the VMs of a node could release, now or once their guests need less."""
         if node not in self._spare_bytes:
-            vms = (self.cluster.vms[vm] for vm in self.cluster.vms_on(node))
+            vms = self.cluster.vms_owned_by(node)
             self._spare_bytes[node] = sum(max(0, vm.assigned_bytes - vm.memory.settings.least_bytes) for vm in vms)
         return self._spare_bytes[node]
 

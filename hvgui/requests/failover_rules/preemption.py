@@ -215,7 +215,7 @@ class RoomMaking(ABC):
     def _running_on(self, node: NodeId) -> list[VirtualMachine]:
         """Return the clustered VMs that run there without a task. In a round, they only change by being saved."""
         if node not in self._running:
-            vms = map(self._cluster.vms.__getitem__, self._cluster.vms_on(node))
+            vms = self._cluster.vms_owned_by(node)
             running = VmState.RUNNING
             self._running[node] = [vm for vm in vms if vm.state is running and vm.highly_available and vm.task is None]
         return self._running[node]

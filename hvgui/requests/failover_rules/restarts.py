@@ -227,7 +227,7 @@ class _FailoverOnCopy:
         for volume in list(cluster.volumes.values()):
             if volume.coordinator in self._failed:
                 lun = cluster.luns[volume.lun]
-                up = (node.id for node in cluster.nodes.values() if node.is_up)
+                up = (node.id for node in cluster.up_nodes)
                 successors = (node for node in up if reaches_lun(cluster, node, lun))
                 cluster.put(replace(volume, coordinator=next(successors, volume.coordinator)))
         return lost
@@ -414,7 +414,7 @@ class _FailoverOnCopy:
         cluster = self._cluster
         task = self._task_of(vm)
         cluster.put(replace(task, phase=Phase.MOVING_OWNERSHIP, reserved_bytes=vm.memory_bytes))
-        guests = (other for other in map(cluster.vms.__getitem__, cluster.vms_on(task.target)))
+        guests = (other for other in cluster.vms_owned_by(task.target))
         spare = [(other, other.assigned_bytes - other.memory.settings.least_bytes) for other in guests]
         spare = [(other, size) for other, size in spare if size > 0 and takes_part(cluster, other)]
         lacks_bytes = -cluster.free_bytes_on(task.target)

@@ -120,7 +120,7 @@ class PlainRooms:
     def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
         cluster = self._cluster
         with_this_disk = msgspec.structs.replace(vm, disks=(disk,), dvd=None, local_files=())
-        working = (node.id for node in cluster.nodes.values() if node.is_up)
+        working = (node.id for node in cluster.up_nodes)
         lacks_access = (bool(blockers(storage_problems(cluster, with_this_disk, node))) for node in working)
         # Out of reach for all working nodes, if there is at least one.
         return next(lacks_access, False) and all(lacks_access)

@@ -76,7 +76,7 @@ class UsualPeak:
         """Return what the running VMs of a node want."""
         if node not in self._demands:
             cluster = self._cluster
-            running = [vm for vm in map(cluster.vms.__getitem__, cluster.vms_on(node)) if vm.assigned_bytes]
+            running = [vm for vm in cluster.vms_owned_by(node) if vm.assigned_bytes]
             clustered = self.wanted([vm for vm in running if vm.highly_available])
             unclustered = [vm for vm in running if not vm.highly_available]
             total = clustered
@@ -127,7 +127,7 @@ class UsualPeak:
 
     def shortage_of_any(self, count: int) -> tuple[tuple[NodeId, ...], Reason] | None:
         """Return `count` nodes whose loss leaves a shortage, and that shortage. Only the largest nodes are tried."""
-        up = [node.id for node in self._cluster.nodes.values() if node.is_up]
+        up = [node.id for node in self._cluster.up_nodes]
         for resource in (_CPU, _MEMORY):
             sizes = {node: self._capacity[row, resource] for row, node in enumerate(self._hosts)}
             lost = tuple(sorted(sorted(up, key=lambda node: -sizes.get(node, 0.0))[:count]))

@@ -28,7 +28,7 @@ def weak_drive_findings(cluster: Cluster, _effect: Effect) -> Iterator[HealthFin
 def weak_drive(cluster: Cluster, drive: Drive, repair_seconds: float | None = None) -> HealthFinding:
     """Return the finding on a drive with a warning. `repair_seconds`: from a trial of its failure."""
     this_drive = (drive.key,)
-    others = (node for node in cluster.nodes.values() if node.is_up and node.id != drive.node)
+    others = (node for node in cluster.up_nodes if node.id != drive.node)
     offline_with_node = next(
         (luns for node in others if (luns := offline_without(cluster, (node.id,), this_drive))), ()
     )

@@ -11,7 +11,6 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, ReportedFault
-from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, severity_of_fault, still_applies
 from hvgui.cluster.rules.health.check import Each, FaultRule, volume_of
@@ -88,7 +87,7 @@ def _finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding
     title, consequence, advice = _texts(cluster, rule)
     return HealthFinding(
         key_of(first.kind.finding_kind, name) if name else first.kind.finding_kind,
-        min((severity_of_fault(cluster, fault) for fault in faults), key=list(HealthSeverity).index),
+        min((severity_of_fault(cluster, fault) for fault in faults), key=lambda severity: severity.place),
         title.format_map(words),
         consequence.format_map(words),
         tuple(objects) or (of_cluster(cluster),),

@@ -13,7 +13,6 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, checks_of, kind_in_table
 from hvgui.cluster.rules.vm_hardware import is_imported
@@ -121,10 +120,7 @@ def endangering(cluster: Cluster, effects: Iterable[Effect]) -> list[HealthFindi
             for finding in finder(cluster, effect):
                 if effect.action in finding.endangers:
                     findings.setdefault((finding.key, finding.title), finding)
-    if not findings:
-        return []
-    worst_first = list(HealthSeverity)
-    return sorted(findings.values(), key=lambda finding: worst_first.index(finding.severity))
+    return sorted(findings.values(), key=lambda finding: finding.severity.place)
 
 
 def warnings_of(findings: Iterable[HealthFinding]) -> list[FindingWarning]:

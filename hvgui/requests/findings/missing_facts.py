@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
@@ -39,7 +38,7 @@ _ONLY_FOR_VMS_WITH: dict[Topic, Callable[[VirtualMachine], object]] = {
     Topic.VIRTUAL_SANS: lambda vm: vm.virtual_sans,
     Topic.ISO_FILES: lambda vm: vm.discs,
     Topic.REPLICA_CERTIFICATES: lambda vm: vm.protection.replication,
-    Topic.CHECKPOINT_EVENTS: lambda vm: any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks),
+    Topic.CHECKPOINT_EVENTS: lambda vm: vm.has_checkpoint_file,
     Topic.CLUSTER_DISKS: lambda vm: any(disk.volume is None for disk in vm.disks),
 }
 """What was read of other VMs settles that these facts don't matter to them."""

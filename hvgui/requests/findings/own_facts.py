@@ -30,7 +30,7 @@ def needs_of_request(cluster: Cluster, request: Request) -> Iterator[Needs]:
         elif isinstance(subject, Volume):
             yield Needs(request.facts, nodes=(getattr(request, "to", subject.coordinator),), volumes=(subject.id,))
         else:
-            yield Needs(request.facts, nodes=[node.id for node in cluster.nodes.values() if node.is_member])
+            yield Needs(request.facts, nodes=[node.id for node in cluster.member_nodes])
     yield from request.needs(cluster)
 
 

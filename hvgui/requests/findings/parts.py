@@ -119,7 +119,7 @@ def one_if_many(findings: Sequence[HealthFinding], title: str, consequence: str,
     """Return findings of one kind, each on a VM, as one if they would crowd the list. `title` has `{vms}`."""
     if len(findings) <= _MAX_ALIKE:
         return list(findings)
-    worst_first = sorted(findings, key=lambda finding: list(HealthSeverity).index(finding.severity))
+    worst_first = sorted(findings, key=lambda finding: finding.severity.place)
     worst = worst_first[0]
     details = [f"{finding.title}." for finding in worst_first[:_MAX_DETAILS]]
     if len(findings) > _MAX_DETAILS:

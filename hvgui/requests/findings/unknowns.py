@@ -66,7 +66,7 @@ def gaps_of_targets(cluster: Cluster, vm: VirtualMachine) -> dict[NodeId, FactGa
     """Return, for each half-read node, a fact whose absence leaves it unknown whether a VM can move there."""
     if not may_lack_facts(cluster):
         return {}
-    nodes = [node.id for node in cluster.nodes.values() if node.takes_vms]
+    nodes = [node.id for node in cluster.open_nodes]
     needs = _all_needs(cluster, moving((vm,), (), nodes, is_live=True), ())
     gaps: dict[NodeId, FactGap] = {}
     for gap, _ in missing_facts(cluster, needs, is_deciding):

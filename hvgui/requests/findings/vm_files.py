@@ -8,7 +8,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
-from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
@@ -100,7 +99,7 @@ def leftover_files(cluster: Cluster, vm: VirtualMachine) -> HealthFinding | None
         title = f"{vm.name} runs on checkpoint files that Hyper-V doesn't list"
         finding = on_vm("leftover-files", vm, WARNING, title, consequence, _MERGE_BY_HAND)
         return replace(finding, endangers_instead=(RequestAction.CHECKPOINT, RequestAction.REWRITE))
-    has_checkpoint_file = any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks)
+    has_checkpoint_file = vm.has_checkpoint_file
     if has_checkpoint_file and not source_of(cluster, RecordFact.CHECKPOINT_LIST, vm).is_known:
         consequence = "Its checkpoints weren't read, so the file may be old, or left by a backup."
         advice = "Look at its checkpoints with Get-VMSnapshot."
@@ -155,7 +154,7 @@ def local_folders(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iter
     """Yield the findings on local folders for checkpoints and for Smart Paging."""
     # A VM that is bound by its disks or its configuration has a finding whose fix moves these folders too.
     with_files = (vm for vm in clustered if vm.local_files and not binding_files(vm))
-    movable = [vm for vm in with_files if all(disk.local_node is None for disk in vm.disks)]
+    movable = [vm for vm in with_files if not vm.has_local_disk]
     paging = [vm for vm in movable if vm.memory.settings.least_bytes < vm.memory.settings.startup_bytes]
     kinds = (
         (FileUse.CHECKPOINTS, movable, "local-checkpoint-folder", "With the next checkpoint, no other node can start"),

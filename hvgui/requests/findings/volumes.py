@@ -86,7 +86,7 @@ def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     size_origin = explained_source(cluster, Input.VOLUME_SIZE, volume)
     if not size_origin.source.is_known and size_origin != SIZED_FOR_TABLE:
         return None  # Its share in use rests on a size that nobody has read.
-    vms = [cluster.vms[vm] for vm in cluster.vms_on_volume(volume.id)]
+    vms = list(cluster.vms_stored_on(volume.id))
     growing = [vm.id for vm in vms if vm.state.holds_memory and _grows_in(cluster, vm, StoragePlace(volume.id))]
     stopped = _stopped_for_space(cluster, vms)
     title = f"{volume.name} is {100 * used_share:.0f} % full"

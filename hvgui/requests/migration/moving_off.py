@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
-from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
+from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.past_use import past_use_of
@@ -85,7 +85,7 @@ def why_files_stay(cluster: Cluster, vm: VirtualMachine) -> str:
         return "Busy with a task"
     if vm.state not in (VmState.RUNNING, VmState.OFF):
         return capitalized(vm_state_words(cluster, vm))
-    if any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks):
+    if vm.has_pass_through_disk:
         return "Has a pass-through disk"
     if any(disk.shared for disk in vm.disks):
         return "Has a shared disk"

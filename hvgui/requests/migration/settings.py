@@ -6,7 +6,6 @@ from collections.abc import Iterator
 from typing import ClassVar
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.settings import SETS_HOSTS
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.values.ids import NetworkId, NodeId
@@ -75,7 +74,7 @@ class SetMigrationSettings(JoinedRequest, frozen=True, tag="set-migration"):
             return comment(f"Windows Server {cluster.profile.title} has no such settings.")
         commands: list[str] = []
         if settings := host_settings(cluster, self):
-            hosts = quoted_list(member.name for member in _members(cluster))
+            hosts = quoted_list(member.name for member in cluster.member_nodes)
             parameters = "".join(f" -{name} {value}" for name, value in settings.items())
             commands.append(f"Set-VMHost -ComputerName {hosts}{parameters}")
         if self.simultaneous is not None and capabilities(cluster.profile).functional_level >= SETS_HOSTS:
@@ -119,12 +118,12 @@ def _limit_smb(cluster: Cluster, share: float) -> Iterator[str]:
         yield f"(Get-Cluster).SMBBandwidthLimitFactor = {round(10_000 * share)}"
         return
     if not share:
-        names = quoted_list(member.name for member in _members(cluster))
+        names = quoted_list(member.name for member in cluster.member_nodes)
         yield f"Remove-SmbBandwidthLimit -CimSession {names} -Category LiveMigration -Confirm:$false"
         return
     yield comment("Install the feature FS-SMBBW on each node that lacks it.")
     by_limit: dict[int, list[str]] = {}
-    for node in _members(cluster):
+    for node in cluster.member_nodes:
         by_limit.setdefault(smb_limit_of(cluster, node.id, share) or 0, []).append(node.name)
     for limit, nodes in by_limit.items():
         yield f"Set-SmbBandwidthLimit -CimSession {quoted_list(nodes)} -Category LiveMigration -BytesPerSecond {limit}"
@@ -146,7 +145,3 @@ def _set_networks(names: list[str]) -> tuple[str, ...]:
         f"{type_of_vms} | Set-ClusterParameter -Multiple @{{ MigrationNetworkOrder = $chosen -join ';'; "
         "MigrationExcludeNetworks = $others -join ';' }",
     )
-
-
-def _members(cluster: Cluster) -> list[Node]:
-    return [node for node in cluster.nodes.values() if node.is_member]

@@ -377,7 +377,7 @@ def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Reloc
     local = wish.local_node(vm)
     root = _free_folder(cluster, vm, wish, local)
     taken = _paths_in_use(cluster, vm, wish, local)
-    files = {disk.key: disk for disk in (*vm.disks, *(disk for held in vm.snapshots for disk in held.disks))}
+    files = {disk.key: disk for disk in (*vm.disks, *vm.checkpoint_disks)}
     paths: dict[str, str] = {}
     for disk in files.values():
         path = _unique_path(root, disk.path.rpartition("\\")[2] or disk.name, taken)

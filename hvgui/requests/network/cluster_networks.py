@@ -153,7 +153,7 @@ class CutLink(LinkRequest, frozen=True, tag="cut-link"):
         return Isolation(cluster, (replace(cluster.links[self.node, self.network], up=False),))
 
     def _vm_warnings(self, cluster: Cluster) -> Iterator[Problem]:
-        vms = (cluster.vms[vm] for vm in cluster.vms_on(self.node))
+        vms = cluster.vms_owned_by(self.node)
         running = (vm for vm in vms if vm.is_running)
         users = [vm.id for vm in running if any(adapter.network == self.network for adapter in vm.adapters)]
         if not users:
@@ -207,7 +207,7 @@ def network_name(cluster: Cluster, network: NetworkId | None) -> str:
 def networks_meant(cluster: Cluster, network: NetworkId | None) -> tuple[Network, ...]:
     """Return the network. None stands for all networks with cluster traffic."""
     if network is None:
-        return tuple(network for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
+        return tuple(cluster.used_networks)
     return (cluster.networks[network],) if network in cluster.networks else ()
 
 

@@ -83,7 +83,7 @@ class CorrectNodeProcessors(NodeRequest, frozen=True, tag="correct-node-processo
 
     def _processor_count_problems(self, cluster: Cluster, node: Node) -> Iterator[Problem]:
         logical = self.processor(node).logical
-        vms = (cluster.vms[vm] for vm in cluster.vms_on(node.id))
+        vms = cluster.vms_owned_by(node.id)
         if large := [vm.id for vm in vms if vm.state.holds_memory and vm.vcpus > logical]:
             text = f"{node.name} can't have only {logical} logical processors while it runs {vm_names(cluster, large)}."
             yield Problem("too-few-processors", text, "Use more sockets or a larger model.")

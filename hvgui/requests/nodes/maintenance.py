@@ -147,7 +147,7 @@ class PatchNodes(JoinedRequest, frozen=True, tag="patch-nodes"):
 
     def meant(self, cluster: Cluster) -> tuple[NodeId, ...]:
         """Return the nodes in the order in which they are updated."""
-        return self.nodes or tuple(node.id for node in cluster.nodes.values() if node.is_up)
+        return self.nodes or tuple(node.id for node in cluster.up_nodes)
 
     def batches(self, cluster: Cluster) -> tuple[tuple[NodeId, ...], ...]:
         """Return the groups of nodes that are updated together, in their order."""
@@ -537,7 +537,7 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         """Return the nodes in their order. By default these are all that still have the older release."""
         if self.nodes:
             return self.nodes
-        return tuple(node.id for node in cluster.nodes.values() if node.is_up and not has_next(cluster, node.id))
+        return tuple(node.id for node in cluster.up_nodes if not has_next(cluster, node.id))
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         problems = self._quick_problems(cluster)

@@ -121,7 +121,7 @@ def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
     """Warn of VMs that will be offline during the drain because anti-affinity is enforced."""
     if not cluster.affinity.enforces_classes:
         return
-    others = [other.id for other in cluster.nodes.values() if other.takes_vms and other.id != node]
+    others = [other.id for other in cluster.open_nodes if other.id != node]
     vms = [
         vm.id
         for vm in still_there(cluster, node)

@@ -114,7 +114,7 @@ class ShutDownCluster(JoinedRequest, frozen=True, tag="shut-down-cluster"):
     def concerned(self, cluster: Cluster) -> Iterator[VirtualMachine]:
         """Return the VMs that have to stop."""
         for node in members(cluster):
-            vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+            vms = cluster.vms_owned_by(node)
             yield from (vm for vm in vms if vm.state.holds_memory and (vm.highly_available or self.power_off))
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
@@ -159,7 +159,7 @@ class StartCluster(JoinedRequest, frozen=True, tag="start-cluster"):
 
     def parts(self, cluster: Cluster) -> tuple[Request, ...]:
         """Return the requests on single nodes that do the same."""
-        down = (node for node in cluster.nodes.values() if node.is_member and node.state is NodeState.DOWN)
+        down = (node for node in cluster.member_nodes if node.state is NodeState.DOWN)
         requests = (StartClusterService(node.id) if node.has_power else PowerOnNode(node.id) for node in down)
         return tuple(request for request in requests if not blockers(request.check(cluster)))
 

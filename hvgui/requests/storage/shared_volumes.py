@@ -449,7 +449,7 @@ class LeaveRequest(VolumeRequest, frozen=True):
         # Any VM may have a disk there.
         facts: Facts = dict.fromkeys((Topic.VMS, Topic.VM_DISKS, Topic.VM_STATES), ("vms-saved",))
         yield Needs(facts, tuple(cluster.vms.values()), members(cluster))
-        stored = [cluster.vms[vm] for vm in cluster.vms_on_volume(self.volume)]
+        stored = list(cluster.vms_stored_on(self.volume))
         yield Needs({Topic.VM_CONDITIONS: ("vms-stuck",)}, stored)
 
     def statements(self, cluster: Cluster) -> str:

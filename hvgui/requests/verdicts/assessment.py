@@ -70,7 +70,7 @@ def assess(
     verdicts in their place, and no `node_failure`.
     """
     shares = usual_cpu_shares(cluster) if cpu_shares is None else cpu_shares
-    members = (node for node in cluster.nodes.values() if node.is_member)
+    members = cluster.member_nodes
     statements = [
         *(() if cluster.is_standalone else (quorum_statement(cluster),)),
         *(statement for node in members for statement in node_statements(cluster, node, shares)),

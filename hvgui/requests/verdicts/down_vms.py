@@ -26,7 +26,7 @@ def down_vm_reasons(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[Reaso
     lost = []
     down = []
     for node in nodes:
-        for vm in map(cluster.vms.__getitem__, cluster.vms_on(node)):
+        for vm in cluster.vms_owned_by(node):
             if vm.is_running or not vm.highly_available:
                 continue
             is_paused = vm.state is VmState.PAUSED_CRITICAL

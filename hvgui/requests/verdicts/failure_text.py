@@ -212,7 +212,7 @@ def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
 
 def _has_all_nodes(cluster: Cluster, failure: Failure) -> bool:
     """Return whether the failing site or rack has all nodes. Giving the only one a name doesn't add a risk."""
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     named = (place for place in places(cluster) if (place.kind, place.name) == (failure.place_kind, failure.place))
     return any(all(map(place.holds, members)) for place in named)
 

@@ -85,7 +85,7 @@ class FailureVerdicts:
         self._with_prices = with_prices
         self.spare = spare or SpareCapacity(cluster)
         self.cluster = self.spare.cluster
-        self.up = tuple(node.id for node in self.cluster.nodes.values() if node.is_up)
+        self.up = tuple(node.id for node in self.cluster.up_nodes)
         self.peak = UsualPeak(self.cluster, time_ns)
 
     def after_change(self, cluster: Cluster, nodes: Collection[NodeId]) -> FailureVerdicts:

@@ -205,7 +205,7 @@ def _remedy_for_missing_nodes(*, with_witness: bool) -> str:
 
 def _remedy_for_spare_vote(cluster: Cluster) -> str:
     """Return what gives a running cluster a vote to spare: first what is missing, and then what it never had."""
-    nodes = [node for node in cluster.nodes.values() if node.is_member]
+    nodes = cluster.member_nodes
     model = model_of(cluster)
     if model is QuorumModel.DISK_ONLY:
         return "Select a quorum model in which the nodes vote."
@@ -223,7 +223,7 @@ def _remedy_for_spare_vote(cluster: Cluster) -> str:
 def _statement_on_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
     if tally.spare <= 0:
         # It's only critical if the cluster was built like this. Absent nodes have their own statements.
-        are_all_nodes_up = all(node.takes_vms or node.saves_power for node in cluster.nodes.values() if node.is_member)
+        are_all_nodes_up = all(node.takes_vms or node.saves_power for node in cluster.member_nodes)
         is_critical = are_all_nodes_up and model_of(cluster) is not QuorumModel.DISK_ONLY
         return Statement(
             Aspect.QUORUM,

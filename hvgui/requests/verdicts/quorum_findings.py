@@ -45,7 +45,7 @@ def no_witness(cluster: Cluster, stopping: Sequence[Node], *, are_nodes_absent: 
     if not _lacks_witness(cluster):
         return None
     count = len(members(cluster))
-    up = (node for node in cluster.nodes.values() if node.is_up)
+    up = cluster.up_nodes
     is_pool_lost = not are_nodes_absent and count == 2 and any(offline_then(cluster, (node.id,)) for node in up)
     is_assumed = cluster.quorum.model is None and model_of(cluster).has_witness
     if stopping:

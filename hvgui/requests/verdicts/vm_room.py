@@ -132,7 +132,7 @@ def _disk_bytes(vm: VirtualMachine) -> int:
 
 def spare_cases(cluster: Cluster, spare_for: SpareFor) -> list[SpareCase]:
     """Return the failures of a kind. Empty: the cluster has too few nodes or sites for it."""
-    up = [node.id for node in cluster.nodes.values() if node.is_up]
+    up = [node.id for node in cluster.up_nodes]
     if spare_for is SpareFor.SITE:
         sites = [place for place in places(cluster) if place.kind == "site"]
         if len(sites) < 2:
@@ -310,7 +310,7 @@ class RoomCounter:
         """Return the first failure for which capacity is lacking. None: the cluster sustains them all."""
         doubtful = self.cases
         if self.spare_for is SpareFor.TWO_NODES and self.cases:
-            pairs = set(spare.pairs_in_doubt([node.id for node in spare.cluster.nodes.values() if node.is_up]))
+            pairs = set(spare.pairs_in_doubt([node.id for node in spare.cluster.up_nodes]))
             doubtful = [case for case in self.cases if case.nodes in pairs]
         for case in doubtful:
             self._pause()

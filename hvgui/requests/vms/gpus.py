@@ -160,7 +160,7 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
         return f"Set the GPUs of {node_name(cluster, self.node)}"
 
     def needs(self, cluster: Cluster) -> Iterable[Needs]:
-        vms = [cluster.vms[vm] for vm in cluster.vms_on(self.node)]
+        vms = list(cluster.vms_owned_by(self.node))
         yield Needs({Topic.VM_DEVICES: ("gpu-in-use",)}, vms)
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
@@ -187,7 +187,7 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
         if not 0 <= self.partitions <= MAX_PARTITIONS:
             text = f"A GPU can be divided into up to {MAX_PARTITIONS} partitions."
             yield Problem("partitions", text, "Enter another number.")
-        vms = (cluster.vms[vm] for vm in cluster.vms_on(self.node))
+        vms = cluster.vms_owned_by(self.node)
         using = next((vm for vm in vms if vm.devices and vm.state.holds_memory), None)
         if using is not None:
             text = f"Can't change the GPUs of {node.name} because {using.name} uses one."

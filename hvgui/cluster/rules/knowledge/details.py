@@ -83,7 +83,7 @@ def _given(cluster: Cluster) -> Source:
 
 def files_of(vm: VirtualMachine) -> list[VirtualDisk]:
     """Return the disks of a VM and of its checkpoints."""
-    return [*vm.disks, *(disk for snapshot in vm.snapshots for disk in snapshot.disks)]
+    return [*vm.disks, *vm.checkpoint_disks]
 
 
 def _disk_list(cluster: Cluster, vm: VirtualMachine) -> Source:

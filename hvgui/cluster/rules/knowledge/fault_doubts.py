@@ -95,7 +95,7 @@ def _faults_of_files(vm: VirtualMachine) -> Iterator[str]:
 @remembered
 def with_other_system_drive(cluster: Cluster) -> set[NodeId]:
     """Return the nodes whose system drive is known to have another letter than that of most nodes."""
-    letters = {node.id: node.system_drive.upper() for node in cluster.nodes.values() if node.is_member}
+    letters = {node.id: node.system_drive.upper() for node in cluster.member_nodes}
     for gap in cluster.gaps.gaps:
         if gap.topic in (Topic.SYSTEM_DRIVES, Topic.NODE):  # Their letters are only assumed.
             letters = {node: letter for node, letter in letters.items() if node not in gap.nodes}
@@ -108,7 +108,7 @@ def _has_unlocated_partition(cluster: Cluster) -> bool:
 
     A network without clients doesn't matter while another network works.
     """
-    used = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    used = cluster.used_networks
     partitioned = [network for network in used if network.is_reported_partitioned and not network.partition]
     if any(network.role is NetworkRole.CLUSTER_AND_CLIENT for network in partitioned):
         return True

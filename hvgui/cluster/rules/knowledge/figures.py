@@ -126,7 +126,7 @@ def _parts(cluster: Cluster, what: Input, record: object) -> Iterable[object]:
     if what in _OF_VMS:
         return _vms(cluster, what, record)
     if what in _OF_NODES and record is None:
-        return (node for node in cluster.nodes.values() if node.is_member)
+        return cluster.member_nodes
     if what is Input.VOLUME_SIZE:
         return _volumes_and_luns(cluster, record)
     if what is Input.LINK_SPEED and record is None:

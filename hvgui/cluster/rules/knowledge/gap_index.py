@@ -62,7 +62,6 @@ class _GapIndex:
     """The recorded gaps that can leave each topic unknown, the worst first."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self.recorded = cluster.gaps
         self.sources = cluster.sources
         recorded = recorded_gaps(cluster)
         gaps = list(recorded.gaps)
@@ -137,7 +136,7 @@ def _open_gaps_of(cluster: Cluster, topic: Topic, record: object) -> Iterator[Fa
 
 def _index(cluster: Cluster) -> _GapIndex:
     index: _GapIndex | None = cluster.remembered.get(_index)
-    if index is None or index.recorded is not cluster.gaps or index.sources is not cluster.sources:
+    if index is None or index.sources is not cluster.sources:
         index = cluster.remembered[_index] = _GapIndex(cluster)
     return index
 

@@ -28,7 +28,7 @@ from hvgui.cluster.records.gaps import (
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.storage import DiskKind, Volume
+from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import ReadFault, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS
 from hvgui.cluster.rules.knowledge.barriers import cure_of
@@ -67,7 +67,7 @@ _IS_OPEN_FOR_VM: dict[Topic, Callable[[VirtualMachine], bool]] = {
     Topic.VM_STATES: lambda vm: vm.state is VmState.OFF,
     Topic.POSSIBLE_OWNERS: lambda vm: vm.highly_available and vm.possible_owners is None,
     Topic.PREFERRED_OWNERS: lambda vm: vm.highly_available and not vm.preferred_owners,
-    Topic.UNSHARED_DISKS: lambda vm: vm.highly_available and any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks),
+    Topic.UNSHARED_DISKS: lambda vm: vm.highly_available and vm.has_pass_through_disk,
 }
 _NOTED_TOPICS = (Topic.VM_MEMORY, Topic.TABLE_QUESTION)
 DERIVED_TOPICS = frozenset((*_NOTED_TOPICS, *FAULT_TOPICS, Topic.NUMA, Topic.POOL))
@@ -262,7 +262,8 @@ def _noted_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     noted = [with_coded_doubt(vm) for vm in cluster.vms.values() if vm.unread_memory or vm.notes]
     gaps = []
     for source in UnreadMemory:
-        if vms := tuple(vm.id for vm in noted if vm.unread_memory is source):
+        vms = tuple(vm.id for vm in noted if vm.unread_memory is source)
+        if vms:
             gaps.append(FactGap(Topic.VM_MEMORY, GapCause.MISSING, vms=vms))
     if questions := tuple(vm.notes for vm in noted if has_noted_question(vm)):
         gaps.append(FactGap(Topic.TABLE_QUESTION, GapCause.MISSING, notes=questions[:1]))

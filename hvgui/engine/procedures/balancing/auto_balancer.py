@@ -78,7 +78,7 @@ def auto_balancer_due(world: World, latest: int) -> int:
 
 def _balance(world: World, settings: AutoBalancer) -> None:
     """Balance the nodes once. The arrays are by resource and node."""
-    nodes = [node for node in world.cluster.nodes.values() if node.is_up]
+    nodes = world.cluster.up_nodes
     if len(nodes) < 2:
         return
     loads = _recent_loads(world, world.guests.tick)
@@ -103,7 +103,7 @@ def judged_shares(world: World, tick: int) -> tuple[Column, Column]:
     """Return what a round would compare in a second: the loads by resource and node ID, and the limits, or NaN."""
     shares = np.full((len(MEASURES_WATCHED), node_rows(world.cluster)), np.nan)
     limits = np.full(len(MEASURES_WATCHED), np.nan)
-    if nodes := [node for node in world.cluster.nodes.values() if node.is_up]:
+    if nodes := world.cluster.up_nodes:
         rows = slice(len(_BALANCED_RESOURCES))
         loads = _recent_loads(world, tick)
         ids = [node.id for node in nodes]

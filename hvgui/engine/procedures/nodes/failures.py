@@ -81,7 +81,7 @@ def power_on_node(world: World, node: NodeId, boot_seconds: float = NODE_BOOT_SE
     world.log_event("node-boots", f"{world.cluster.nodes[node].name} is starting", node=node)
     due = world.now_ns + nanoseconds(boot_seconds)
     world.agenda.add(due, Class.NODE, NodeDue(node, world.now_ns))
-    for vm in [world.cluster.vms[vm_id] for vm_id in world.cluster.vms_on(node)]:
+    for vm in list(world.cluster.vms_owned_by(node)):
         is_offline = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None and vm.can_run
         if is_offline and not vm.highly_available and vm.automatic.start is StartAction.ALWAYS:
             register.start_again(world, vm.id)

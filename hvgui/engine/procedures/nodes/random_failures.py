@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.settings import Chaos, FaultKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.portable_math import log1p
@@ -175,7 +174,7 @@ def _service_fault(cluster: Cluster, draw: Draw) -> Fault:
 
 
 def _heartbeat_fault(cluster: Cluster, draw: Draw) -> Fault | None:
-    networks = sorted(network.id for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
+    networks = sorted(network.id for network in cluster.used_networks)
     if not networks:
         return None
     network = networks[draw(len(networks))]

@@ -211,7 +211,7 @@ def _undo_import(world: World, procedure: ImportProcedure, state: TaskState, how
 def remove(world: World, vm: VirtualMachine, *, deletes_files: bool) -> None:
     """Delete a VM. Its files are deleted or become detached disks, and its pass-through LUNs become available."""
     cluster = world.cluster
-    frozen = [disk for snapshot in vm.snapshots for disk in snapshot.disks]
+    frozen = vm.checkpoint_disks
     register.remove_vm(world, vm.id)
     for snapshot in vm.snapshots:
         if snapshot.disks:

@@ -25,7 +25,6 @@ from hvgui.cluster.records.gaps import (
     Topic,
 )
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import WHOLE_WEEKS, Input
 from hvgui.cluster.records.storage import VolumeState
@@ -69,7 +68,7 @@ _NEEDED_BY: dict[Topic, Callable[[VirtualMachine], object]] = {
     Topic.NODE_DEVICES: lambda vm: vm.devices,
     Topic.TPM_CERTIFICATES: lambda vm: vm.tpm_guardians,
     Topic.VIRTUAL_SANS: lambda vm: vm.virtual_sans,
-    Topic.CHECKPOINT_EVENTS: lambda vm: any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks),
+    Topic.CHECKPOINT_EVENTS: lambda vm: vm.has_checkpoint_file,
 }
 """Topics about nodes that only matter if some VM has the part that the function looks for."""
 OPTIONAL_PROPERTIES = {
@@ -420,7 +419,7 @@ class _GapSearch:
         if not rows or Topic.VOLUME_ACCESS in self._pending:
             return
         # Windows has no row for a node that is down, or for a volume that is offline.
-        nodes = [node.id for node in self._cluster.nodes.values() if node.is_up]
+        nodes = [node.id for node in self._cluster.up_nodes]
         pairs: dict[GapCause, list[tuple[NodeId, VolumeId]]] = {}
         for volume, entry in self._parts.storage.listed.items():
             is_online = self._cluster.volumes[volume].state in (VolumeState.DIRECT, VolumeState.REDIRECTED)

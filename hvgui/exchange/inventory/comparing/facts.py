@@ -132,7 +132,7 @@ def gaps_of(cluster: Cluster, root: PsObject, vm_objects: list[PsObject]) -> Gap
         host = hosts.get(short_name(node.name))
         if host is None or not host.raw("OperatingSystem"):
             missing["node", _key(node.name)] = _HOST_FACTS
-        vms = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
+        vms = list(cluster.vms_owned_by(node.id))
         if short_name(node.name) not in answered or (vms and not any(vm.guid in listed for vm in vms)):
             unread.append(f"node {_key(node.name)}")
     groups = {group.text("Name").lower(): group for group in root.objects("groups")}
@@ -187,7 +187,7 @@ def facts_of(cluster: Cluster, gaps: Gaps | None = None, vms: Iterable[VirtualMa
     gaps = gaps or Gaps()
     objects = (
         _cluster_facts(cluster),
-        *(_node_facts(cluster, node) for node in cluster.nodes.values() if node.is_member),
+        *(_node_facts(cluster, node) for node in cluster.member_nodes),
         *_storage_facts(cluster),
         *_pool_facts(cluster),
         *_network_facts(cluster),

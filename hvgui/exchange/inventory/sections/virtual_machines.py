@@ -245,7 +245,7 @@ class InventoryVms:
         """Note where the VM works in the lab although it may not in the real cluster."""
         if vm.state is VmState.RUNNING and _heartbeat(entry) in LOST_HEARTBEAT:
             self._findings.note(vm.name, "The guest has stopped answering the heartbeat. In the lab, it works.")
-        is_passed = any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks)
+        is_passed = vm.has_pass_through_disk
         if vm.highly_available and is_passed and not self._devices.has_cluster_disk(vm.role_name):
             self.with_unshared_disk.append(vm.id)
             text = "The VM has a pass-through disk, but its role has no cluster disk."

@@ -26,7 +26,7 @@ _ORDER_STEP = 0.05
 def loads_detail(cluster: Cluster, figures: BalancingMetrics) -> Detail:
     """Return the link that lists the load of each node that answers, the most heavily loaded first."""
     watch = cluster.load_watch
-    nodes = [node for node in cluster.nodes.values() if node.is_up and node.unanswered_since_ns is None]
+    nodes = [node for node in cluster.up_nodes if node.unanswered_since_ns is None]
     nodes.sort(key=lambda node: (-round(figures.pressure(watch, node.id) / _ORDER_STEP), name_key(node.name)))
     period = tr("Current load")
     if figures.samples.size:

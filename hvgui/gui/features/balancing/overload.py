@@ -19,7 +19,7 @@ _RUNS = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
 
 def guests_of(cluster: Cluster, node: NodeId) -> tuple[VirtualMachine, ...]:
     """Return the VMs that are running on a node."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    vms = cluster.vms_owned_by(node)
     return tuple(vm for vm in vms if vm.state in _RUNS)
 
 

@@ -188,7 +188,7 @@ def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionW
         models = {"room": room.kind[0].upper() + room.kind[1:], **models}
     like = choice("vms like", tr("&Size"), next(iter(models)), models, shown=only("vms"))
     size_rows, read_size = _size_fields(cluster, report, lambda: kind.value == "vms" and like.value == "size")
-    members = [node for node in cluster.nodes.values() if node.is_member] or list(cluster.nodes.values())
+    members = cluster.member_nodes or list(cluster.nodes.values())
     largest = max(members, key=lambda node: node.memory_bytes)
     fewest = tr("As many as needed")
     span = (0, cluster.profile.limits.nodes)

@@ -84,7 +84,7 @@ class ShutdownJob(RequestJob):
         if self.phase.is_over:
             return Outlook(touched=tuple(self.cluster.vms))
         stops = NodeMark(tr("Stops"), Rating.WARNING, "server-off")
-        marks = {node.id: stops for node in self.cluster.nodes.values() if node.is_up}
+        marks = {node.id: stops for node in self.cluster.up_nodes}
         return Outlook(touched=tuple(self.cluster.vms), nodes=marks)
 
     def question(self) -> PreviewQuestion | None:

@@ -166,7 +166,7 @@ class SmallGraphs(QWidget):
         third = Total.MIGRATION
         if cut_off or (was_cut_off and not self._view.progress):
             third = Total.CLIENTS
-        up = [node for node in self._view.cluster.nodes.values() if node.is_up]
+        up = self._view.cluster.up_nodes
         answering = [node for node in up if node.unanswered_since_ns is None]
         covered = ""
         if len(answering) < len(up):

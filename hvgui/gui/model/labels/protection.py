@@ -63,7 +63,7 @@ def tpm_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[_Row, ...]:
     """Return the row on a VM's virtual TPM, if it has one."""
     gaps = filter(None, (gap_of(cluster, topic, vm) for topic in (Topic.UNMATCHED_TPMS, Topic.VIRTUAL_TPMS)))
     topics = {gap.topic for gap in gaps if gap.cause is GapCause.MISSING}
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     if Topic.UNMATCHED_TPMS in topics:
         value: str = _toned(tr("Enabled, but its own node lacks the certificates"))
     elif not vm.tpm_guardians:

@@ -45,10 +45,10 @@ class MigrationSettingsPage(SettingsPage[Cluster]):
     @classmethod
     def is_wholly_unread(cls, cluster: Cluster, _record: object) -> bool:
         """The page shows the settings of the nodes that were read."""
-        return all(unread_names(cluster, cls.topics, node) for node in cluster.nodes.values() if node.is_member)
+        return all(unread_names(cluster, cls.topics, node) for node in cluster.member_nodes)
 
     def unread_facts(self) -> list[str]:
-        members = [node for node in self.cluster.nodes.values() if node.is_member]
+        members = self.cluster.member_nodes
         unread = [node.name for node in members if unread_names(self.cluster, self.topics, node)]
         if 0 < len(unread) < len(members):
             return [tr("the live migration settings of {nodes}", nodes=list_names(unread, 3))]

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import OptionalSetting, Topic
-from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.quorum import Distance, HeartbeatSettings, QuorumModel, ranges_of
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.knowledge.figures import (
@@ -172,9 +171,7 @@ def _site(cluster: Cluster, no_share: Callable[[], str]) -> Field[str]:
 def _networks(cluster: Cluster) -> dict[NetworkId | None, str]:
     """Return the networks over which an external witness can be reached."""
     any_network: dict[NetworkId | None, str] = {None: tr("Any client network")}
-    return any_network | {
-        network.id: network.name for network in cluster.networks.values() if network.role is not NetworkRole.NONE
-    }
+    return any_network | {network.id: network.name for network in cluster.used_networks}
 
 
 def _outcome(cluster: Cluster, request: SetQuorum) -> str:

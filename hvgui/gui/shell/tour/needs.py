@@ -190,7 +190,7 @@ def empty(name: str) -> Need:
     def need(cluster: Cluster) -> Obstacle | None:
         node = node_named(cluster, name)
         sentence = tr("Virtual machines are running on {node}.", node=name)
-        vms = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
+        vms = list(cluster.vms_owned_by(node.id))
         steps = [step for vm in vms if vm.state.holds_memory and (step := _shut_down(vm, sentence))]
         if not steps and not cluster.tasks_on(node.id):
             return None

@@ -34,7 +34,7 @@ def disks(cluster: Cluster) -> str:
 def memory_maximums(cluster: Cluster) -> str:
     """Compare what the running VMs of NODE1 may grow to with what it has."""
     node = node_named(cluster, "NODE1")
-    vms = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
+    vms = list(cluster.vms_owned_by(node.id))
     settings = [vm.memory.settings for vm in vms if vm.is_running]
     max_bytes = sum(memory.most_bytes if memory.dynamic else memory.startup_bytes for memory in settings)
     template = "NODE1 has {size} for VMs. Their maximums add up to {total}."

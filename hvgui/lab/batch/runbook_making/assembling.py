@@ -67,7 +67,7 @@ def _final_checks(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[Nod
 
     `states` are those of the real nodes. In the lab, they may be down after a simulated failure.
     """
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     for state, windows_state in ((NodeState.UP, "Up"), (NodeState.PAUSED, "Paused"), (NodeState.DOWN, "Down")):
         names = [quoted(node.name) for node in members if states[node.id] is state]
         if names:

@@ -129,7 +129,7 @@ def _allow_all_nodes_fix(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
 
 
 def _make_highly_available_fix(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
-    if any(disk.local_node is not None for disk in vm.disks):
+    if vm.has_local_disk:
         return _move_storage_fix(cluster, vm, " Then make it highly available.")
     if files := binding_files(vm):
         return _move_file_fix(cluster, vm, files[0], " Then make it highly available.")
@@ -198,7 +198,7 @@ def _clustered_vm_findings(
     stays_offline = partial(evidence.stays_offline, vm)
     if vm.dvd is not None and vm.dvd.node is not None:
         yield replace(local_iso(cluster, vm, stays_offline()), fix=_eject_fix(cluster, vm, vm.dvd.file_name))
-    if any(disk.local_node is not None for disk in vm.disks):
+    if vm.has_local_disk:
         yield replace(local_disk(cluster, vm, stays_offline()), fix=_move_storage_fix(cluster, vm))
     elif vm.local_files and (files := binding_files(vm)):
         yield replace(local_file(cluster, vm, stays_offline()), fix=_move_file_fix(cluster, vm, files[0]))

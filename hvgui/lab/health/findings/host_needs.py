@@ -73,7 +73,7 @@ def future_shortage_findings(cluster: Cluster, clustered: Sequence[VirtualMachin
 def is_offline_for(evidence: HealthEvidence, vm: VirtualMachine, code: RefusalCode, lacking: Sequence[Node]) -> bool:
     """Return whether a VM stays offline after its node has failed, with these nodes' refusal among the reasons."""
     # A failure only names a VM's first obstacle, and none if the VM or its node is down already.
-    others = {node.id for node in evidence.cluster.nodes.values() if node.is_member} - {vm.owner}
+    others = {node.id for node in evidence.cluster.member_nodes} - {vm.owner}
     if vm.should_run and others <= {node.id for node in lacking}:
         return True
     result = evidence.losses.get(vm.owner)
@@ -93,7 +93,7 @@ def _unmet_need_findings(
     advice: str,
 ) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
-    members = [node for node in cluster.nodes.values() if node.is_member]
+    members = cluster.member_nodes
     nodes_by_need: dict[object, list[Node]] = {}
     refusing_nodes_by_vm: dict[int, list[Node]] = {}
     for vm in vms:

@@ -49,7 +49,7 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
 
 
 def _worst_first(trouble: ValidationFinding) -> tuple[int, bool]:
-    return list(HealthSeverity).index(HealthSeverity(trouble.severity)), trouble.verdict is not Verdict.FAILED
+    return HealthSeverity(trouble.severity).place, trouble.verdict is not Verdict.FAILED
 
 
 def _health_finding(cluster: Cluster, key: str, troubles: list[ValidationFinding]) -> HealthFinding:

@@ -82,9 +82,7 @@ class JoinedLogs:
         for report in self.of(*REPORTS_OF_LOSS):
             self.node_names.setdefault(report.named_node, report.event.fields[0])
         if cluster is not None:
-            self.node_names.update(
-                {node_key(node.name): node.name for node in cluster.nodes.values() if node.is_member}
-            )
+            self.node_names.update({node_key(node.name): node.name for node in cluster.member_nodes})
         self.node_names = dict(sorted(self.node_names.items()))
 
 

@@ -54,7 +54,7 @@ def node_faults(search: FaultSearch) -> Iterator[ReportedFault]:
 
 def _failed_nodes(search: FaultSearch) -> Iterator[ReportedFault]:
     """Yield a fault for each node that is back after a failure of the last week."""
-    up = {node.name for node in search.cluster.nodes.values() if node.is_up}
+    up = {node.name for node in search.cluster.up_nodes}
     latest: dict[str, IncidentAccount] = {}
     for incident in search.failures:
         names = [part.name for part in incident.parts if _is_failed_node(part) and part.name in up]

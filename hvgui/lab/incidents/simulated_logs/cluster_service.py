@@ -31,7 +31,7 @@ class ClusterLogWriter:
         self._nodes_before = nodes_before
         self._events = events
         self._happened = {(event.code, event.node) for event in events}
-        self._members = [node.name for node in cluster.nodes.values() if node.is_up]
+        self._members = [node.name for node in cluster.up_nodes]
 
     def write(self) -> None:
         """Write to the logs of all nodes that notice something."""

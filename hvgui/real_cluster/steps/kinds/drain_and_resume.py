@@ -206,4 +206,4 @@ class ResumeStep(KindOfStep[ResumeNode]):
 
 
 def _running_nodes(cluster: Cluster) -> set[NodeId]:
-    return {node.id for node in cluster.nodes.values() if node.is_up}
+    return {node.id for node in cluster.up_nodes}

@@ -165,7 +165,7 @@ def _nothing_can_move(story: BalancingStory, node: NodeId) -> Brief:
 def _why_no_target(story: BalancingStory, source: NodeId) -> str:
     cluster = story.cluster
     judged = story.trace.judged.shares[-1]
-    others = [node.id for node in cluster.nodes.values() if node.takes_vms and node.id != source]
+    others = [node.id for node in cluster.open_nodes if node.id != source]
     if not others:
         return tr("No other node can host VMs.")
     shares = judged[:, [node for node in others if node < judged.shape[1]]]
@@ -173,7 +173,7 @@ def _why_no_target(story: BalancingStory, source: NodeId) -> str:
         return tr("The average load of the other nodes isn't known yet.")
     margin = 0.0 if balances_itself(cluster) else PATIENCE[cluster.load_watch.aggressiveness].margin
     if (shares >= story.trace.limits[:, np.newaxis] - margin).any(axis=0).all():
-        if sum(node.is_member for node in cluster.nodes.values()) >= max_nodes(cluster):
+        if len(cluster.member_nodes) >= max_nodes(cluster):
             return tr("Every other node is near a limit too. Upgrade the nodes, or raise the limits.")
         return tr("Every other node is near a limit too. Add a node, or raise the limits.")
     return ""
@@ -181,8 +181,8 @@ def _why_no_target(story: BalancingStory, source: NodeId) -> str:
 
 def _why_no_vm(story: BalancingStory, source: NodeId) -> str:
     cluster = story.cluster
-    free_bytes = max(cluster.free_bytes_on(n.id) for n in cluster.nodes.values() if n.takes_vms and n.id != source)
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(source))
+    free_bytes = max(cluster.free_bytes_on(n.id) for n in cluster.open_nodes if n.id != source)
+    vms = cluster.vms_owned_by(source)
     if all(vm.assigned_bytes > free_bytes for vm in vms if vm.is_running):
         return tr("No other node has the memory for one of its VMs.")
     return tr("Each of its VMs would overload the target, leave no room for a failover, or can't live migrate.")
@@ -223,7 +223,7 @@ def _while_off(story: BalancingStory) -> Brief:
 
 
 def _while_calm(story: BalancingStory) -> Brief:
-    up = [node.id for node in story.cluster.nodes.values() if node.is_up]
+    up = [node.id for node in story.cluster.up_nodes]
     if not up:
         return Brief(tr("No node is up"))
     outcome = tr("{who} watches the loads.", who=actors_of(story).monitor)

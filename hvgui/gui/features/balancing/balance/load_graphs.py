@@ -58,7 +58,7 @@ def draw_spread(chart: LiveChart, bridge: Bridge) -> None:
     """Draw the CPU usage of the node that has most of it now, and of the one that has least."""
     now_seconds = in_seconds(bridge.time_ns)
     shares = None if bridge.latest is None else bridge.latest.node_cpu_share
-    nodes = [node for node in bridge.cluster.nodes.values() if node.is_up and node.unanswered_since_ns is None]
+    nodes = [node for node in bridge.cluster.up_nodes if node.unanswered_since_ns is None]
     nodes.sort(key=lambda node: metric_value(shares, node.id))
     extremes = dict(zip((ColorRole.MAIN, ColorRole.THIRD), (*nodes[-1:], *nodes[:-1][:1]), strict=False))
     curves = []

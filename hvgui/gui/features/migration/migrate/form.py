@@ -13,7 +13,7 @@ from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.network import Network, NetworkRole
+from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
@@ -347,7 +347,7 @@ def _network_choices(cluster: Cluster, vm: VirtualMachine, target: NodeId | None
     ends = [vm.owner]
     if target is not None:
         ends.append(target)
-    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    usable = cluster.used_networks
     texts: dict[NetworkId | None, str] = {None: _automatic_text(cluster, vm, target)}
     for network in (*network_order(cluster, vm), *usable):
         texts[network.id] = _network_text(cluster, network, ends)

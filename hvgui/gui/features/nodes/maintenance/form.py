@@ -332,7 +332,7 @@ class MaintenanceForm(QWidget):
         self.changed.emit()
 
     def _select_all(self) -> None:
-        self._node_list.show_ticks(tuple(node.id for node in self._cluster.nodes.values() if node.is_member))
+        self._node_list.show_ticks(tuple(node.id for node in self._cluster.member_nodes))
 
     def _remove_choice(self, name: str) -> None:
         self._choices = replace(self._choices, **{name: getattr(_DEFAULTS, name)})

@@ -110,7 +110,7 @@ def _virtual_processors_text(cluster: Cluster, node: Node) -> str:
     """Count those of the running VMs, if all of them are known."""
     if node.unanswered_since_ns is not None or source_of(cluster, Topic.VMS, node).is_stand_in:
         return ""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node.id))
+    vms = cluster.vms_owned_by(node.id)
     count = sum(vm.vcpus for vm in vms if vm.state.holds_memory)
     if not count or rests_on_stand_in(cluster, node, Input.VM_PROCESSORS):
         return ""

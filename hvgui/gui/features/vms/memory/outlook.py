@@ -94,7 +94,7 @@ class MemoryOutlook:
     @property
     def vms_on_node(self) -> list[VirtualMachine]:
         """The shown VM and its neighbors."""
-        return [self.cluster.vms[vm] for vm in self.cluster.vms_on(self.shown_vm.owner)]
+        return list(self.cluster.vms_owned_by(self.shown_vm.owner))
 
     @property
     def is_hypothetical(self) -> bool:
