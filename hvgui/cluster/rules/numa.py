@@ -40,7 +40,7 @@ def exceeds_numa_processors(cluster: Cluster, node: Node, vcpus: int) -> bool:
 @remembered
 def nodes_without_spanning(cluster: Cluster) -> tuple[Node, ...]:
     """Return the members on which NUMA spanning is off."""
-    return tuple(node for node in cluster.nodes.values() if node.numa_spanning is False and node.is_member)
+    return tuple(node for node in cluster.member_nodes if node.numa_spanning is False)
 
 
 def nodes_too_narrow_for(cluster: Cluster, vm: VirtualMachine) -> tuple[NodeId, ...]:

@@ -238,7 +238,7 @@ def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
         "strict-heartbeats": partial(setting_findings, cluster),
         "no-migration-network": partial(migration_network_findings, cluster),
         "service-stopped": lambda: (with_lost_nodes(cluster, finding) for finding in grouped_faults),
-        "validate:system.system-drive": partial(system_drive_findings, cluster, cluster.nodes),
+        "validate:system.system-drive": partial(system_drive_findings, cluster),
         "missing-iso": lambda: bound,
         "no-reserve": partial(capacity_findings, evidence, explained),
         "runs-out": partial(growth_findings, evidence),
@@ -247,7 +247,7 @@ def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     }
     findings = [*_found_by(cluster, finders), *not_read_findings(evidence)]
     keys = {finding.key for finding in findings}
-    symptoms = symptom_keys(evidence.cluster)
+    symptoms = symptom_keys(cluster)
     return [
         finding for finding in findings if _COVERING_KEYS.get(finding.key) not in keys and finding.key not in symptoms
     ]

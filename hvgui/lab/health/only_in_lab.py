@@ -141,7 +141,7 @@ def _was_entered(lab: Cluster, finding: HealthFinding) -> bool:
     """Return whether a finding is gone because its missing values were entered, and not removed or only tried."""
     if finding.kind != NOT_READ:
         return False
-    members = {node.id: node for node in lab.nodes.values() if node.is_member}
+    members = {node.id: node for node in lab.member_nodes}
     tables: dict[str, Mapping[Any, Subject]] = {"vm": lab.vms, "volume": lab.volumes, "node": members}
     subjects = [tables[thing.kind].get(thing.id) for thing in finding.objects if thing.kind in tables]
     return all(subject is not None and not _has_tried_size(lab, subject) for subject in subjects)

@@ -144,7 +144,7 @@ def carries_migrations(cluster: Cluster, link: Link) -> bool:
     vm = next((vm for vm in vms if vm.is_running), None)
     if vm is None:
         return False
-    targets = (node.id for node in cluster.nodes.values() if node.id != link.node and node.is_member)
+    targets = (node.id for node in cluster.member_nodes if node.id != link.node)
     networks = (migration_network(cluster, vm, target) for target in targets)
     return any(network is not None and network.id == link.network for network in networks)
 

@@ -31,4 +31,4 @@ def site_problems(cluster: Cluster, site: str) -> tuple[Problem, ...]:
 
 def sites_of(cluster: Cluster) -> tuple[str, ...]:
     """Return the sites that contain nodes of the cluster, by name."""
-    return tuple(sorted({node.site for node in cluster.nodes.values() if node.site and node.is_member}))
+    return tuple(sorted({node.site for node in cluster.member_nodes if node.site}))

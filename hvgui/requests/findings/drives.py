@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
-from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import drive_name, drive_warning, health, offline_without
@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.findings.parts import CRITICAL, WARNING, about, key_of, of_node
+from hvgui.requests.findings.parts import about, key_of, of_node
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 
 
@@ -73,7 +73,7 @@ def drive_finding(cluster: Cluster, drive: Drive, title: str, consequence: str, 
     description = ", ".join(filter(None, (drive.model, drive.serial and f"serial number {drive.serial}")))
     return HealthFinding(
         key_of("drive-failing" if still_works else "drive-failed", drive.serial or name),
-        CRITICAL if is_critical else WARNING,
+        critical_if(is_critical),
         title,
         consequence,
         (HealthObject("drive", capitalized(name), drive.node, drive.number), of_node(cluster.nodes[drive.node])),

@@ -24,7 +24,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.findings.drives import weak_drive_findings
 from hvgui.requests.findings.faults import fault_findings
 from hvgui.requests.findings.gaps import gap_findings
-from hvgui.requests.findings.nodes import failed_drain_findings, other_drive_findings
+from hvgui.requests.findings.nodes import failed_drain_findings, system_drive_findings
 from hvgui.requests.findings.own_facts import needs_of_request, without_unfounded
 from hvgui.requests.findings.own_shares import share_findings
 from hvgui.requests.findings.replica_certificates import lacking_certificate_findings
@@ -50,7 +50,7 @@ _INVENTORY_FINDERS: dict[Finder, tuple[str, ...]] = {
     fault_findings: tuple(state.finding_kind for state in BadState),
     gap_findings: ("pass-through", "not-read:unmatched tpms", "not-read:live migration"),
     lacking_certificate_findings: ("replica-certificate-missing",),
-    other_drive_findings: ("validate:system.system-drive",),
+    system_drive_findings: ("validate:system.system-drive",),
     failed_drain_findings: ("drain-failed",),
 }
 _MAX_OF_A_KIND = 2

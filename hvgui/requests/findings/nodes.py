@@ -2,26 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.fault_doubts import with_other_system_drive
-from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.findings.faults import findings_on
 from hvgui.requests.findings.parts import WARNING, key_of, of_node
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
-def system_drive_findings(cluster: Cluster, nodes: Collection[NodeId]) -> Iterator[HealthFinding]:
-    """Yield the finding on different drive letters, if one of these nodes of a real cluster has an unusual one."""
+def system_drive_findings(cluster: Cluster, effect: Effect | None = None) -> Iterator[HealthFinding]:
+    """Yield the finding on different drive letters, if an effect's nodes, or else any, have an unusual one."""
     if not cluster.gaps.is_recorded:
         return
     unusual = with_other_system_drive(cluster)
-    if unusual.isdisjoint(nodes):
+    if unusual.isdisjoint(effect.nodes if effect else cluster.nodes):
         return
     objects = tuple(of_node(cluster.nodes[node]) for node in sorted(unusual))
     names = list_names([node.name for node in objects])
@@ -35,11 +34,6 @@ def system_drive_findings(cluster: Cluster, nodes: Collection[NodeId]) -> Iterat
         details=(f"It's different on {names}.",),
         explains=("uneven-system-drives",),
     )
-
-
-def other_drive_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
-    """Yield the finding on different drive letters, if an effect's nodes have an unusual one."""
-    return system_drive_findings(cluster, effect.nodes)
 
 
 def failed_drain_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:

@@ -89,4 +89,4 @@ def _findings_on_certificate(
 def host_names(cluster: Cluster, vm: VirtualMachine) -> list[str]:
     """Return the names of the nodes that a VM may come to run on."""
     hosts = (vm.possible_owners or cluster.nodes) if vm.highly_available else (vm.owner,)
-    return [node.name for node in cluster.nodes.values() if node.id in hosts and node.is_member]
+    return [node.name for node in cluster.member_nodes if node.id in hosts]

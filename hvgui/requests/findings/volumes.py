@@ -9,7 +9,7 @@ from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input
 from hvgui.cluster.records.storage import DiskKind, NodeDrive, Volume
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.results.use_trend import UseRise, UseTrend
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.facts import explained_source
@@ -95,7 +95,7 @@ def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     is_critical = bool(stopped or growing) and rating_of_space(used_share, days) is Rating.BAD
     return HealthFinding(
         key_of("volume-full", volume.name),
-        CRITICAL if is_critical else WARNING,
+        critical_if(is_critical),
         title,
         _consequence(cluster, stopped, growing, free_bytes, days),
         (of_volume(volume),),

@@ -8,10 +8,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Lun
-from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.quorum import has_lost_witness, model_of, witness_host, witness_lun, witness_vm
-from hvgui.requests.findings.parts import CRITICAL, WARNING, key_of, of_cluster, of_node, of_vm
+from hvgui.requests.findings.parts import WARNING, key_of, of_cluster, of_node, of_vm
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 MOVE_WITNESS = HealthFix("Move the witness to a server outside the cluster.")
@@ -49,7 +49,7 @@ def witness_disk(cluster: Cluster) -> Lun | None:
 def _finding(cluster: Cluster, key: str, title: str, advice: str) -> HealthFinding:
     return HealthFinding(
         key,
-        CRITICAL if model_of(cluster).needs_disk else WARNING,
+        critical_if(model_of(cluster).needs_disk),
         title,
         "It has no vote, so the cluster stops sooner when nodes fail.",
         (of_cluster(cluster),),
@@ -92,7 +92,7 @@ def witness_inside(cluster: Cluster, essential_nodes: Collection[Node] = ()) -> 
         consequence += ", and the cluster stops"
     return HealthFinding(
         "witness-inside",
-        CRITICAL if stops_cluster else WARNING,
+        critical_if(stops_cluster),
         f"The witness share is on the cluster's own {server_kind} {server.name}",
         f"{consequence}.",
         (server, of_cluster(cluster)),

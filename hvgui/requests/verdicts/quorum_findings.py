@@ -10,7 +10,7 @@ from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommended_model, survivable_losses
 from hvgui.cluster.records.sources import Source
-from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.rules.pool_health import PoolOutage, pool_quorum
@@ -21,7 +21,7 @@ from hvgui.cluster.rules.quorum import (
 )
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.failover_rules.n_minus_1 import offline_then
-from hvgui.requests.findings.parts import CRITICAL, WARNING, count_of, of_cluster
+from hvgui.requests.findings.parts import CRITICAL, count_of, of_cluster
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _UNREAD_QUORUM = FactGap(Topic.QUORUM, GapCause.MISSING)
@@ -61,7 +61,7 @@ def no_witness(cluster: Cluster, stopping: Sequence[Node], *, are_nodes_absent: 
     is_critical = bool(stopping) or is_pool_lost
     return HealthFinding(
         "no-witness",
-        CRITICAL if is_critical else WARNING,
+        critical_if(is_critical),
         "The witness is only assumed" if is_assumed else "The cluster has no witness",
         consequence,
         (of_cluster(cluster),),

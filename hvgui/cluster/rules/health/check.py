@@ -22,7 +22,7 @@ USE_OF_FILES = (*START_OR_LEAVE, RequestAction.CHECKPOINT, RequestAction.REWRITE
 
 def node_of(cluster: Cluster, fault: ReportedFault) -> Node | None:
     """Return the node that a fault names, while it's in the cluster."""
-    return next((node for node in cluster.nodes.values() if node.name == fault.name and node.is_member), None)
+    return next((node for node in cluster.member_nodes if node.name == fault.name), None)
 
 
 def volume_of(cluster: Cluster, fault: ReportedFault) -> Volume | None:

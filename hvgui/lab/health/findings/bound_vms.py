@@ -15,7 +15,7 @@ from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile, MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
-from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.reported_faults import vms_with
@@ -384,7 +384,7 @@ def _cannot_move_finding(evidence: HealthEvidence, owner: NodeId, stuck_vms: Seq
         reason = _stay_detail(evidence, stuck_vms[0])
     return HealthFinding(
         key_of("cannot-move", cluster.vms[stuck_vms[0]].name),
-        CRITICAL if offline else WARNING,
+        critical_if(bool(offline)),
         f"{some_vms(cluster, stuck_vms)} can't leave {node.name}",
         f"{reason} {consequence}",
         (*of_vms(cluster, stuck_vms), of_node(node)),

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.severity import HealthSeverity, Urgency
+from hvgui.cluster.results.severity import HealthSeverity, Urgency, critical_if
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
     OF_MEMORY_LOAD,
@@ -170,7 +170,7 @@ def _large_vms_finding(
         fits = f"only {plural(len(large), 'fails', 'fail')} over at the cost of other VMs"
     return HealthFinding(
         key_of("vm-too-large", largest.name),
-        CRITICAL if result.offline else WARNING,
+        critical_if(bool(result.offline)),
         f"{some_vms(cluster, [vm.id for vm in large])} {fits}",
         _failure_consequence(cluster, node, result),
         (*map(of_vm, large), of_node(cluster.nodes[node])),
@@ -204,7 +204,7 @@ def _no_reserve_finding(
         fix = HealthFix("See the reasons in What if.")
     return HealthFinding(
         "no-reserve",
-        CRITICAL if result.answer == "no" else WARNING,
+        critical_if(result.answer == "no"),
         title,
         _failure_consequence(cluster, worst, result),
         (*map(of_node, nodes), *of_vms(cluster, result.offline)),
@@ -362,7 +362,7 @@ def _overload_findings(evidence: HealthEvidence, *, has_memory: bool) -> Iterato
     title = "A failure leaves a node low on memory"
     if lacking:
         load = next(iter(lacking.values()))
-        severity = CRITICAL if load.code.verdict is VerdictValue.NO else WARNING
+        severity = critical_if(load.code.verdict is VerdictValue.NO)
         yield _node_failure_finding(
             cluster, key, severity, title, list(lacking), reason_clause(cluster, load), _MORE_MEMORY_ADVICE
         )

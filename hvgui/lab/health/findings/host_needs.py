@@ -11,7 +11,7 @@ from hvgui.cluster.records.vms import (
     discs_to_eject,
     reserves_memory_file,
 )
-from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place, room_limit
 from hvgui.cluster.values.ids import VmId
@@ -21,7 +21,6 @@ from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm, lacking_sans
 from hvgui.requests.failover_rules.reasons import RefusalCode
 from hvgui.requests.findings.parts import (
-    CRITICAL,
     INFO,
     WARNING,
     key_of,
@@ -118,7 +117,7 @@ def _unmet_need_findings(
         consequence = f"{some_vms(cluster, [vm.id for vm in affected_vms])} can't run on every node."
     yield HealthFinding(
         code.value,
-        CRITICAL if offline else WARNING,
+        critical_if(bool(offline)),
         f"{list_names([node.name for node in nodes])} {plural(len(nodes), 'lacks', 'lack')} {need_text}",
         consequence,
         (*map(of_vm, offline or affected_vms), *map(of_node, nodes)),

@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.results.verdict import Failure
 from hvgui.cluster.rules.health.catalogue import is_looked_for
 from hvgui.cluster.rules.health.check import volume_of
@@ -168,7 +168,7 @@ def _broken_network_finding(cluster: Cluster, network: Network, symptoms: Sequen
     affected_names = some_vms(cluster, vms) if vms else list_names([node.name for node in nodes], 5)
     return HealthFinding(
         key_of("network", f"{network.name} is down"),
-        CRITICAL if any(symptom.rating is Rating.BAD for symptom in symptoms) else WARNING,
+        critical_if(any(symptom.rating is Rating.BAD for symptom in symptoms)),
         f"The network {network.name} is down on {count_of(len(nodes), 'node')}",
         f"{affected_names} can't communicate over it.",
         (HealthObject("network", network.name, network.id), *map(of_node, nodes), *of_vms(cluster, vms)),
