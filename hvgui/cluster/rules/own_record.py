@@ -12,8 +12,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.past_migrations import PastMigration, PastMigrations
+from hvgui.cluster.cluster import Cluster, remembered_until
+from hvgui.cluster.records.past_migrations import PastMigration
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange, is_long_blackout
 from hvgui.cluster.values.ids import VmId
@@ -69,11 +69,9 @@ def with_own_records(
     )
 
 
+@remembered_until("past_migrations")
 def _recent_moves(cluster: Cluster) -> dict[VmId, list[PastMigration]]:
     """Return the last moves of each VM, oldest first. The result is cached, because plans ask for every VM."""
-    known: tuple[PastMigrations, dict[VmId, list[PastMigration]]] | None = cluster.remembered.get(_recent_moves)
-    if known is not None and known[0] is cluster.past_migrations:
-        return known[1]
     today = cluster.calendar.first_day
     by_vm: dict[VmId, list[PastMigration]] = {}
     for past in cluster.past_migrations.migrations:
@@ -81,7 +79,6 @@ def _recent_moves(cluster: Cluster) -> dict[VmId, list[PastMigration]]:
         if today is None or (today - day).days <= _RECENT_DAYS:
             moves = [*by_vm.get(past.vm, ()), past]
             by_vm[past.vm] = moves[-_RECENT_MOVES:]
-    cluster.remembered[_recent_moves] = cluster.past_migrations, by_vm
     return by_vm
 
 

@@ -91,8 +91,12 @@ def calls_by_function(inventory: Json) -> Counter[str]:
         evidence.may_simulate = False  # The engine has its own test of scaling.
         findings = findings_of(evidence)
     assert "volume-full" in {finding.kind for finding in findings}
-    calls = pstats.Stats(profile).stats.items()
-    return Counter({f"{file}:{line} {name}": counts[1] for (file, line, name), counts in calls})
+    # By caller, because a built-in function has too many others for one loop to show.
+    calls: Counter[str] = Counter()
+    for (_, _, name), (*_, callers) in pstats.Stats(profile).stats.items():
+        for caller, counts in callers.items():
+            calls[f"{caller} calls {name}"] += counts[0]
+    return calls
 
 
 @pytest.mark.thorough
