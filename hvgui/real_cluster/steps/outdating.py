@@ -97,7 +97,8 @@ class ForecastBasis:
         if now._gaps - self._gaps:
             return "a part of the cluster has become unknown"
         if now._node_troubles != self._node_troubles or now._storage_troubles != self._storage_troubles:
-            return "a node, storage or the witness has come back"
+            parts = "the host or its storage" if now._cluster.is_standalone else "a node, storage or the witness"
+            return f"{parts} has come back"
         return ""
 
     def _node_names(self, nodes: Iterable[NodeId]) -> str:
