@@ -14,7 +14,7 @@ from PySide6.QtWidgets import QComboBox, QFrame, QGridLayout, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
-from hvgui.cluster.results.brief import Brief, as_sentence, extended
+from hvgui.cluster.results.brief import Brief, as_sentence, extended, sentences_of
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import at_most_amber, clients_brief
 from hvgui.cluster.results.rating import Rating
@@ -358,8 +358,10 @@ def _verdict(migration: ShownMigration, *, has_video: bool, is_counted: bool, kn
     elif answer.rating is Rating.GOOD and migration.is_rough:
         outcome = ""
     if answer.rating is Rating.WARNING and migration.harm.risks:
-        outcome = migration.harm.risks[0].text  # A side has no list of remarks.
-    return at_most_amber(extended(replace(answer, outcome=outcome), migration.harm.caveats))
+        outcome = sentences_of(migration.harm.risks[0].text)[0]
+    answer = at_most_amber(extended(replace(answer, outcome=outcome), migration.harm.caveats))
+    # A side is narrow, and has no list of remarks. Migrate has the whole text of a fault.
+    return replace(answer, sentence=sentences_of(answer.sentence)[0])
 
 
 def _clients_text(migration: ShownMigration, result: MigrationResult, *, has_video: bool, is_counted: bool) -> str:

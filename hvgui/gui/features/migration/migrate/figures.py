@@ -68,10 +68,9 @@ def centered_on(forecast: Forecast | None, task: Task) -> Forecast:
 
 def judged_on(cluster: Cluster, forecast: Forecast | None, task: Task) -> Forecast:
     """Return `centered_on` with the harm of that run, or of another one if that is worse."""
+    centered = centered_on(forecast, task)
     harm = harm_of_moves(cluster, (task,))
-    if forecast is not None:
-        harm = harm.with_vms((*forecast.harm.vms, *harm.vms))
-    return replace(centered_on(forecast, task), harm=harm)
+    return replace(centered, harm=harm.with_vms(centered.harm.vms + harm.vms))
 
 
 def whole_seconds(task: Task) -> float:
