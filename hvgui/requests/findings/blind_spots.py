@@ -22,6 +22,8 @@ SHARE_RIGHTS = "rights on file shares"
 LOGGED_ERROR = "logged-error"
 """The code of an error in Windows' logs that names an object of a job, and whose meaning for it isn't known."""
 
+_OF_TARGET = "planned VMs, group policies, drivers and microcode"
+"""What else a target may refuse a VM for. It's one entry, because a long list isn't read."""
 _RESERVE_ERROR = 0.1
 """The share of its memory that a host may keep beyond the assumed reserve. An estimate."""
 
@@ -128,12 +130,11 @@ def _workgroup(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
 
 
 def _microcode(_cluster: Cluster, _effect: Effect) -> Iterator[JobBlindSpot]:
-    yield JobBlindSpot(("firmware",), "microcode", "Microcode and processor mitigations aren't read.")
+    yield JobBlindSpot(("firmware",), _OF_TARGET, "Microcode and processor mitigations aren't read.")
 
 
 def _other_refusals(_cluster: Cluster, _effect: Effect) -> Iterator[JobBlindSpot]:
-    subject = "planned VMs, group policies and drivers"
-    yield JobBlindSpot(("target-refuses",), subject, "Only a try shows that.")
+    yield JobBlindSpot(("target-refuses",), _OF_TARGET, "Only a try shows that.")
 
 
 def _azure_local_version(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:

@@ -18,7 +18,7 @@ from hvgui.simulation.named_requests import requests_named
 from withheld_facts import BYSTANDER, RUNNING_VM, SOURCE, TARGET, Json, cluster_of, sound_inventory, with_failed_query
 
 MIGRATION = {"vm": RUNNING_VM, "to": TARGET}
-NEVER_SEEN = ("physical switches", "microcode", "firewalls", "planned VMs, group policies and drivers")
+NEVER_SEEN = ("physical switches", "planned VMs, group policies, drivers and microcode", "firewalls")
 
 
 def lab_of(inventory: Json) -> Lab:
@@ -169,7 +169,10 @@ def test_command_line_gives_both(tmp_path: Path, capsys: pytest.CaptureFixture[s
     (outcome,) = json.loads(capsys.readouterr().out)["outcomes"]
     assert (len(outcome["warnings"]), tuple(outcome["not_checked"][:4])) == (1, NEVER_SEEN)
     main(["ask", str(path), "live-migrate", f"vm={RUNNING_VM}", f"to={SOURCE}"])
-    assert "  Not checked: physical switches; microcode; firewalls" in capsys.readouterr().out
+    assert (
+        "  Not checked: physical switches; planned VMs, group policies, drivers and microcode;"
+        in capsys.readouterr().out
+    )
 
 
 def test_cluster_moves_vms_by_itself_without_asking_the_join(monkeypatch: pytest.MonkeyPatch) -> None:
