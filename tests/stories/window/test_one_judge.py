@@ -209,6 +209,9 @@ def test_places_agree_on_a_failure(morning, tmp_path):
     is_at_risk = any(outcome.value is not outcome.verdict.value for outcome in report.outcomes)
     assert is_at_risk is (morning == "lost paths")
     differences = [] if is_at_risk else list(disagreements(lab))
+    if morning == "missing ISO":
+        # The verdict is unknown, but `--strict` only fails on what may be critical, and this finding is a warning.
+        assert differences.pop(0).startswith("health --strict")
     # A known fault makes a forecast amber, also where the verdict is unknown for it.
     has_risks = any(outcome.harm.risks for outcome in report.outcomes)
     assert [text for text in differences if not (has_risks and f"its confirmation is {Rating.WARNING}" in text)] == []
