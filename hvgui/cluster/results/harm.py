@@ -88,6 +88,11 @@ class VmHarm(msgspec.Struct, frozen=True, gc=False):
         return Rating.BAD if self.is_lasting else Rating.WARNING
 
     @property
+    def may_keep_connections(self) -> bool:
+        """Return whether the fast end of its blackout's range keeps the connections."""
+        return self.time_range is not None and not self.loses_connections
+
+    @property
     def badness(self) -> tuple[bool, int]:
         """Return the key for comparing. VMs with the same one share a sentence."""
         return self.is_lasting, -self.kind

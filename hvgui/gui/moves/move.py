@@ -26,6 +26,7 @@ class MoveCourse(msgspec.Struct, frozen=True):
     """None: it isn't known."""
     is_noticed: bool = False
     connections_lost: int = 0
+    may_keep_connections: bool = False
     failure: str = ""
     """Why the VM doesn't arrive."""
     kind: TaskKind = TaskKind.LIVE_MIGRATION
@@ -68,11 +69,14 @@ class MoveCourse(msgspec.Struct, frozen=True):
             return planned_range(cluster, self.seconds)
         return range_of_task(cluster, self.task)
 
-    def will_be_noticed(self, cluster: Cluster) -> bool:
-        """Return whether clients will or may notice a forecast course."""
-        if self.task is not None:
-            return bool(harm_of_move(cluster, self.task))
-        return bool(blackout_kind(self.blackout_seconds or 0.0, self.time_range(cluster)))
+    def judged(self, cluster: Cluster) -> MoveCourse:
+        """Return a forecast course with what its range means for clients."""
+        if self.task is None:
+            kind = blackout_kind(self.blackout_seconds or 0.0, self.time_range(cluster))
+            return replace(self, is_noticed=kind is not None)
+        harm = harm_of_move(cluster, self.task)
+        may_keep_connections = harm is None or harm.may_keep_connections
+        return replace(self, is_noticed=harm is not None, may_keep_connections=may_keep_connections)
 
     def delayed(self, delay_ns: int) -> MoveCourse:
         """Return the same course, later."""

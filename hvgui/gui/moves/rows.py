@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from msgspec.structs import replace
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
@@ -121,7 +119,7 @@ def _as_expected(row: MoveRow, course: MoveCourse, cluster: Cluster) -> MoveRow:
         return row._replace(status=tr("Will fail"), rating=Rating.BAD, note=course.failure)
     time_range = course.time_range(cluster)
     blackout = blackout_text(course.blackout_seconds or 0.0, time_range, is_real=is_imported(cluster))
-    course = replace(course, is_noticed=course.will_be_noticed(cluster))
+    course = course.judged(cluster)
     if time_range is None:
         return _with_figures(row, course, format_seconds(course.seconds), blackout, cluster)
     row = _with_figures(row, course, time_range.text, blackout, cluster)
@@ -162,7 +160,9 @@ def _with_figures(row: MoveRow, course: MoveCourse, duration: str, blackout: str
         row = row._replace(status=tr("Blackout of {span}", span=blackout), rating=Rating.WARNING)
     if course.connections_lost:
         vms = None if course.task is None else (course.task.vm,)
-        lost = connections_lost_text(course.connections_lost, is_counted=counts_clients(cluster, vms))
+        is_counted = counts_clients(cluster, vms)
+        is_certain = not course.may_keep_connections
+        lost = connections_lost_text(course.connections_lost, is_counted=is_counted, is_certain=is_certain)
         return row._replace(figures=f"{duration}, {lost}")
     if course.is_noticed or not course.blackout_seconds:
         return row._replace(figures=duration)

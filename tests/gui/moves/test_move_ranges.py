@@ -20,6 +20,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.moves.move import MoveCourse, VmMove
+from hvgui.gui.moves.rows import row_of
 from hvgui.gui.moves.sentences import with_moves
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -49,6 +50,20 @@ def test_a_guessed_blackout_is_told_up_to_its_slow_end(tmp_path):
     assert int(in_dialog.split()[-2]) >= 11.9 * MIGRATION_FACTOR
     assert "may notice" in answers(0.9 * LONG_BLACKOUT_SECONDS)[0]
     assert not answers(0.1)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("timeouts", "words"), [(1.1, "connections may be lost"), (3.0, "connections lost")])
+def test_row_only_says_that_connections_are_lost_if_the_fast_end_loses_them(tmp_path, timeouts, words):
+    grove = Grove(tmp_path)
+    cluster = grove.cluster
+    vm = grove.vm("ERP")
+    task = next(task for task in forecast(grove.lab.world, DrainNode(vm.owner)).tasks if task.vm == vm.id)
+    result = replace(task.result, blackout_seconds=timeouts * cluster.profile.tcp_timeout_seconds, connections_lost=5)
+    course = MoveCourse.of_task(replace(task, result=result))
+    move = VmMove(vm.id, vm.name, vm.memory_bytes, task.target, course)
+    bridge = SimpleNamespace(cluster=cluster, following=None, time_ns=0)
+    assert row_of(move, bridge, is_sent=False).figures.endswith(words)
 
 
 def test_result_of_a_night_names_whose_clients_noticed_and_for_how_long(tmp_path: Path) -> None:

@@ -372,10 +372,8 @@ def _clients_text(migration: ShownMigration, result: MigrationResult, *, has_vid
         parts.append(tr("the video stalls for {length}", length=format_seconds(result.stall_seconds)))
     elif has_video and is_certain:
         parts.append(tr("the video keeps playing"))
-    if result.connections_lost and is_certain:
-        parts.append(connections_lost_text(result.connections_lost, is_counted=is_counted))
-    elif result.connections_lost:
-        parts.append(tr("connections may be lost"))
+    if result.connections_lost:
+        parts.append(connections_lost_text(result.connections_lost, is_counted=is_counted, is_certain=is_certain))
     elif is_certain:
         parts.append(tr("no connections lost"))
     return ", ".join(parts)

@@ -5,8 +5,10 @@ from __future__ import annotations
 from hvgui.gui.style.translate import counted, tr
 
 
-def connections_lost_text(count: int, *, is_counted: bool) -> str:
+def connections_lost_text(count: int, *, is_counted: bool, is_certain: bool = True) -> str:
     """Return a phrase for a cell or a list."""
+    if not is_certain:
+        return tr("connections may be lost")
     if not is_counted:
         return tr("connections lost")
     return counted(count, "{count} connection lost", "{count} connections lost")

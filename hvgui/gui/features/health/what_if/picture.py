@@ -35,7 +35,7 @@ _MAX_VMS_WHILE_WAITING = 500
 """Drawing more would delay the answer."""
 _MAX_NODES_WITH_WORDS = 32
 """More cards are too small to name a warning. Their frame shows it, and the remarks explain it."""
-_TableContext = tuple[Cluster, WhatIfKind]
+_TableContext = tuple[Cluster, WhatIfOutcome]
 """What the columns of the list need besides a row."""
 
 
@@ -74,7 +74,7 @@ class CasePicture(QStackedWidget):
         """Show a case that was simulated on this cluster."""
         self._fates = outcome.fates
         self._format_downtime = outcome.downtime_text
-        self.table.world = (cluster, outcome.case.kind)
+        self.table.world = (cluster, outcome)
         self.table.show_rows(())
         self.nodes.show_change(change_of(cluster, outcome))
         for node in outcome.case.nodes[:1]:
@@ -121,7 +121,7 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome) -> ClusterChange:
     troubles = {fate.vm: (hindered, Rating.WARNING) for fate in outcome.left_behind if fate.vm not in targets}
     troubles |= dict.fromkeys((fate.vm for fate in outcome.cut_off), (tr("No network"), Rating.BAD))
     troubles |= dict.fromkeys((fate.vm for fate in outcome.stays_down), (tr("Offline"), Rating.BAD))
-    context = cluster, outcome.case.kind
+    context = cluster, outcome
     tooltips = {
         vm_ref(fate.vm): f"{_result(context, fate)}\n{_clients(context, fate)}"
         for fate in outcome.fates[:_MAX_TOOLTIPS]
@@ -197,22 +197,24 @@ def _icon(_context: _TableContext, fate: VmFate) -> Drawing:
 
 
 def _result(context: _TableContext, fate: VmFate) -> str:
-    cluster, kind = context
+    cluster, outcome = context
     if fate.why or fate.node is None:
         return fate.why
     node = node_name(cluster, fate.node)
     if fate.is_cut_off:
         return tr("Runs on {node} without its network", node=node)
-    if kind.is_loss:
+    if outcome.case.kind.is_loss:
         return tr("Restarts on {node}", node=node)
     return tr("Moves to {node}", node=node)
 
 
 def _clients(context: _TableContext, fate: VmFate) -> str:
-    cluster, _ = context
+    cluster, outcome = context
     parts = []
     if fate.connections_lost:
-        parts.append(connections_lost_text(fate.connections_lost, is_counted=counts_clients(cluster, (fate.vm,))))
+        is_counted = counts_clients(cluster, (fate.vm,))
+        may_keep = any(harm.vm == fate.vm and harm.may_keep_connections for harm in outcome.harm.vms)
+        parts.append(connections_lost_text(fate.connections_lost, is_counted=is_counted, is_certain=not may_keep))
     if fate.streams_stalled:
         parts.append(tr("video stream stalls"))
     return ", ".join(parts)
