@@ -70,6 +70,8 @@ class ContentHeight(QObject):
         """Add the height that is scrolled out of view. Parts share what is added, so it may take a few rounds."""
         for _ in range(_MAX_ROUNDS):
             self._settle()
+            # Laying out can show a scroll bar for a moment. Answering that with another layout would never end.
+            self._grow_soon.stop()
             added = min(self._spare_height(), max(map(_hidden_height, self._areas()), default=0))
             if added <= 0:
                 return
