@@ -58,6 +58,12 @@ def _without_waiting_for_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "fsync", lambda _: None)
 
 
+@pytest.fixture(autouse=True)
+def _without_hyper_v(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The start page is the same on a computer that has it."""
+    monkeypatch.setattr("hvgui.gui.shell.start_page.has_hyper_v", lambda: False)
+
+
 @pytest.fixture
 def forecasts_in_this_process(monkeypatch: pytest.MonkeyPatch) -> None:
     """Calculate on threads, without rests. Worker processes have a low priority, so a busy machine starves them."""

@@ -376,7 +376,7 @@ def range_of_task(cluster: Cluster, task: Task) -> TimeRange | None:
 
 def _storage_name(cluster: Cluster, work: StorageWork) -> str:
     if work.san is None:
-        return "the node's own disk"
+        return "the host's drive" if cluster.is_standalone else "the node's own disk"
     san = cluster.sans[work.san]
     is_of_volume = work.guess in (Guess.FILE_SYSTEM, Guess.TIMED_JOBS, Guess.TIMED_IMPORTS)
     # Once a job was timed, only the speed on other routes is unknown.

@@ -55,13 +55,13 @@ def shown_processors(cluster: Cluster, processor: Processor, taken_from: Node | 
     is_refused = processor.logical > limits.most_logical_processors
     if is_refused:
         used_count = limits.most_logical_processors
-        template = "Too many: Windows Server {release} supports up to {used}."
+        template = "Too many: {product} supports up to {used}."
     elif used_count < processor.logical:
         template = "Hyper-V uses at most {used} of these {count} logical processors."
     else:
         template = "Hyper-V can use all {count} logical processors."
     count = f"{processor.logical:,}"
-    note = tr(template, release=cluster.profile.title, used=f"{used_count:,}", count=count)
+    note = tr(template, product=cluster.profile.product, used=f"{used_count:,}", count=count)
     if taken_from is not None and not is_layout_known(cluster, taken_from):
         note = tr("Sockets and cores weren't read. {note}", note=note)
         return ShownProcessors(tr("{count} logical processors", count=count), note, None, used_count, is_refused)

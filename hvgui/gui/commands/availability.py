@@ -15,12 +15,13 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.commands.command import Command, Objections, RequestOf, chosen, why_unsupported
+from hvgui.gui.commands.command import Command, Objections, RequestOf, chosen, is_left_out, why_unsupported
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import no_cluster_problem
 
 FEW = 64
 """Up to this number of objects, a command is checked immediately."""
@@ -185,6 +186,8 @@ def missing_feature_reason(command: Command, context: CommandContext) -> str:
     """Return why the open lab's release or kind of storage doesn't support the command, or an empty string."""
     if not context.has_lab:
         return ""
+    if is_left_out(command, context):
+        return no_cluster_problem(context.cluster).message
     if command.not_applicable is not None and (why := command.not_applicable(context)):
         return why
     return why_unsupported(command.needs, context.cluster)

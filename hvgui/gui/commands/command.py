@@ -11,6 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB, Profile, capabilities
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import no_cluster_problem
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
@@ -76,9 +77,13 @@ class CommandPage(msgspec.Struct, frozen=True):
     """Returns whether a release supports it."""
     not_applicable: Callable[[Cluster], str] | None = None
     """Returns why it has nothing to show for a cluster, or an empty string."""
+    needs_cluster: bool = False
+    """Whether a standalone host goes without it."""
 
     def why_missing(self, cluster: Cluster) -> str:
         """Return why the dialog doesn't have this page on the cluster's release, or an empty string."""
+        if self.needs_cluster and cluster.is_standalone:
+            return no_cluster_problem(cluster).message
         if self.not_applicable is not None and (why := self.not_applicable(cluster)):
             return why
         return why_unsupported(self.needs, cluster)
@@ -119,6 +124,8 @@ class Command(msgspec.Struct, frozen=True):
     """
     not_applicable: Callable[[CommandContext], str] | None = None
     """Returns why it doesn't apply to the open lab's kind of storage, or an empty string. Menus then omit it."""
+    needs_cluster: bool = False
+    """Whether a standalone host goes without it: in menus, in the header and in the palette."""
     naming: Callable[[CommandContext], str] | None = None
     """Returns the current title if it has more detail than `title`: `Undo Live migrate SQL01 to NODE2`."""
     followed: bool | Command = True
@@ -166,11 +173,19 @@ class Command(msgspec.Struct, frozen=True):
         return offered.naming(context)
 
 
+def is_left_out(subject: Command | CommandPage, context: CommandContext) -> bool:
+    """Return whether a command or a page isn't listed anywhere, because it needs a cluster and a host is shown."""
+    return subject.needs_cluster and context.is_standalone
+
+
 def why_unsupported(needs: Callable[[Profile], bool] | None, cluster: Cluster) -> str:
     """Return which release has a feature that the cluster's lacks, or an empty string."""
     if needs is None or needs(capabilities(cluster.profile)):
         return ""
     first = next(profile for profile in PROFILES.values() if profile.name != TEST_LAB and needs(profile))
+    if cluster.is_standalone:
+        template = "Needs Windows Server {first} or later. This host runs {product}."
+        return tr(template, first=first.title, product=cluster.profile.product)
     template = "Needs Windows Server {first} or later. This cluster runs {release}."
     return tr(template, first=first.title, release=cluster.profile.title)
 

@@ -14,7 +14,7 @@ from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import RequestInLab
 
@@ -187,7 +187,7 @@ class CommandContext:
     @property
     def one_node(self) -> NodeId | None:
         """The selected node, or None unless exactly one is selected."""
-        nodes = [ref.node for ref in self._by_kind.get(Kind.NODE, ())]
+        nodes = [ref.node for ref in self.chosen(frozenset({Kind.NODE}))]
         if self.has_lab and len(nodes) == 1 and nodes[0] in self.cluster.nodes:
             return nodes[0]
         return None
@@ -201,6 +201,11 @@ class CommandContext:
     def is_following(self) -> bool:
         """Whether a followed cluster or a recording is shown, which take no requests."""
         return self.bridge is not None and self.bridge.following is not None
+
+    @property
+    def is_standalone(self) -> bool:
+        """Whether one host without a cluster is shown."""
+        return self.bridge is not None and self.bridge.cluster.is_standalone
 
     @property
     def past_reason(self) -> str:
@@ -227,7 +232,9 @@ class CommandContext:
         return frozenset(self._by_kind)
 
     def chosen(self, kinds: frozenset[Kind]) -> tuple[Ref, ...]:
-        """Return the selected objects of these kinds."""
+        """Return the selected objects of these kinds. There is only one standalone host, so it needn't be selected."""
+        if self.is_standalone and kinds == {Kind.NODE}:
+            return tuple(map(node_ref, self.cluster.nodes))
         groups = [refs for kind, refs in self._by_kind.items() if kind in kinds]
         if len(groups) == 1:
             return groups[0]

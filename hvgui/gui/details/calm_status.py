@@ -15,7 +15,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.dynamic_memory import SHORTAGE_RATING
 from hvgui.cluster.rules.switches import vms_without_network
 from hvgui.gui.details.failure_forecast import FailureForecast
-from hvgui.gui.details.list_counts import MEMBER_COUNTS, VM_GROUPS, members_of
+from hvgui.gui.details.list_counts import MEMBER_COUNTS, VM_GROUPS, count_of_members, members_of
 from hvgui.gui.details.outage_repairs import node_troubles
 from hvgui.gui.details.status import NOTHING_TO_SAY, SHOW_OBJECT, Status, StatusAction, calm, joined, sentence
 from hvgui.gui.details.volume_status import VolumeStatus
@@ -118,6 +118,8 @@ class CalmStatus(QObject):
         return calm(state, actions=(action,))
 
     def _with_forecast(self, ref: Ref, state: str) -> Status:
+        if self._view.cluster.is_standalone:  # No other node could take over.
+            return calm(state)
         forecast = self.forecast.of(ref)
         status = calm(state, joined(sentence(forecast.verdict), forecast.why), forecast.tone)
         # The line has the color of the verdict. Its details show each remark in its own.
@@ -182,6 +184,8 @@ def _attention_text(count: int, total_text: str) -> str:
 
 
 def _of_object(view: ClusterView, ref: Ref) -> Status:
+    if ref.kind is Kind.LOCAL_DRIVE:  # Its subtitle has all there is to say.
+        return NOTHING_TO_SAY
     look = look_of(view.cluster, ref)
     name = tr("The link") if ref.kind is Kind.LINK else ref_name(view.cluster, ref)
     if look.trouble or is_unanswered(view.cluster):
@@ -198,7 +202,7 @@ def _state_words(ref: Ref, look: Look) -> str:
 def _of_group(view: ClusterView, ref: Ref) -> Status:
     """Name the members that have trouble, the worst first. The subtitle counts the others."""
     members = members_of(view, ref)
-    total_text = counted(len(members), *MEMBER_COUNTS[ref.kind])
+    total_text = count_of_members(view, ref, len(members))
     looks = {member: look_of(view.cluster, member) for member in members}
     troubled = _troubled(looks)
     if not troubled:

@@ -8,11 +8,12 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.names import list_names
-from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.details.object_tabs import tabs_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.verdicts.host_statements import places_with_disks
 
 _MAX_NAMES = 3
 VM_GROUPS = (Kind.SERVICES, Kind.FOLDER, Kind.SEARCH)
@@ -26,9 +27,16 @@ MEMBER_COUNTS = {
 }
 
 
+def count_of_members(view: ClusterView, ref: Ref, count: int) -> str:
+    """Return `4 nodes` or `2 drives`, for the objects of a group."""
+    if ref.kind is Kind.STORAGE and view.cluster.is_standalone:
+        return counted(count, "{count} drive", "{count} drives")
+    return counted(count, *MEMBER_COUNTS[ref.kind])
+
+
 def members_of(view: ClusterView, ref: Ref) -> list[Ref]:
     """Return the objects of a group, which are the rows of the first table on its page."""
-    _, rows_of = PAGES[ref.kind].tables[0]
+    _, rows_of = tabs_of(view.cluster, ref.kind).tables[0]
     return list(rows_of(ref, view))
 
 
@@ -38,20 +46,30 @@ def counts_text(view: ClusterView, ref: Ref) -> str:
         return _of_all_vms(view)
     if ref.kind in VM_GROUPS:
         return _listed(view.vm_counts.of(view.vms_in(ref)))
-    if ref.kind not in MEMBER_COUNTS:
-        return ""
+    return _of_members(view, ref) if ref.kind in MEMBER_COUNTS else ""
+
+
+def _of_members(view: ClusterView, ref: Ref) -> str:
     members = members_of(view, ref)
     counts = Counter(_state_of(view, member) for member in members)
     if not counts:
         return ""
-    total_text = counted(counts.total(), *MEMBER_COUNTS[ref.kind])
+    total_text = count_of_members(view, ref, counts.total())
     text = f"{total_text} {_in_sentence(*counts)}" if len(counts) == 1 else f"{total_text}: {_listed(counts)}"
+    if ref.kind is Kind.STORAGE and _lacks_drives(view):
+        return tr("{counts}. Other drives weren't read.", counts=text)
     if unread := [view.cluster.nodes[member.node].name for member in members if _is_up_but_unread(view, member)]:
         # Another count would read like further nodes.
         template = "{names} wasn't read." if len(unread) == 1 else "{names} weren't read."
         note = tr(template, names=list_names(unread, _MAX_NAMES))
         return f"{text}. {note}"
     return text
+
+
+def _lacks_drives(view: ClusterView) -> bool:
+    """Return whether a standalone host has disks of VMs on a drive that it doesn't list."""
+    cluster = view.cluster
+    return cluster.is_standalone and any(place.is_local and not place.drive for place in places_with_disks(cluster))
 
 
 def _is_up_but_unread(view: ClusterView, member: Ref) -> bool:

@@ -23,11 +23,12 @@ def drive_rows(cluster: Cluster, node: NodeId) -> tuple[tuple[str, str], ...]:
         for root in filter(None, roots):
             drives.setdefault((node, root.lower()), NodeDrive(node, root))
     return tuple(
-        (drive.name, SourcedText.of(_space_text(drive), (_mark(drive),))) for _, drive in sorted(drives.items())
+        (drive.name, SourcedText.of(space_text(drive), (_mark(drive),))) for _, drive in sorted(drives.items())
     )
 
 
-def _space_text(drive: NodeDrive) -> str:
+def space_text(drive: NodeDrive) -> str:
+    """Return what is known of a drive's size, free space and file system."""
     size = tr("an unread size") if drive.size_bytes is None else format_bytes(drive.size_bytes)
     if drive.free_bytes is not None:
         text = tr("{free} free of {size}", free=format_bytes(drive.free_bytes), size=size)

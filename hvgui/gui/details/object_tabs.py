@@ -6,9 +6,12 @@ from collections.abc import Callable, Iterable
 
 import msgspec
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import VirtualSwitch
+from hvgui.cluster.records.storage import NodeDrive
 from hvgui.cluster.rules.fault_domains import nodes_in, sans_in
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import (
     Kind,
@@ -20,9 +23,11 @@ from hvgui.gui.model.objects import (
     node_ref,
     place_at,
     record_of,
+    storage_of_host,
     switch_ref,
     vm_ref,
 )
+from hvgui.gui.tables.host_drive_columns import HOST_DRIVE_TABLE
 from hvgui.gui.tables.network_columns import CONNECTED_VM_TABLE, LINK_TABLE, NETWORK_TABLE, SWITCH_TABLE
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.storage_columns import (
@@ -156,6 +161,23 @@ def _luns_in(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     return (Ref(Kind.LUN, lun.id) for lun in cluster.luns.values() if lun.san in sans)
 
 
+def _drives_of_host(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
+    return storage_of_host(cluster_view.cluster)
+
+
+def _vms_on_drive(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
+    drive = record_of(cluster_view.cluster, ref)
+    if not isinstance(drive, NodeDrive):
+        return ()
+    return map(vm_ref, StoragePlace.on_drive(drive).vms_in(cluster_view.cluster))
+
+
+def _without(table: TableKind, column_id: str) -> TableKind:
+    """Return a table for a standalone host, without a column on nodes. It has its own settings."""
+    columns = tuple(column for column in table.columns if column.id != column_id)
+    return msgspec.structs.replace(table, id=f"{table.id} of host", columns=columns)
+
+
 _STORAGE_TABS = ObjectTabs(((STORED_FILE_TABLE, stored_file_rows),), volume=True, graphs=True, properties=True)
 PAGES: dict[Kind, ObjectTabs] = {
     Kind.CLUSTER: ObjectTabs(
@@ -185,3 +207,22 @@ PAGES: dict[Kind, ObjectTabs] = {
     Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), summary=True, graphs=True, snapshots=True),
 }
 """The tabs of every kind of object in the tree."""
+_HOST_VM_TABLE = _without(VM_TABLE, "owner")
+PAGES_OF_HOST = {
+    Kind.CLUSTER: ObjectTabs(overview=True, health=True, capacity=True, graphs=True, memory=True, properties=True),
+    Kind.SERVICES: ObjectTabs(((_HOST_VM_TABLE, _all_vms),)),
+    Kind.FOLDER: ObjectTabs(((_HOST_VM_TABLE, _vms_in),)),
+    Kind.SEARCH: ObjectTabs(((_HOST_VM_TABLE, _vms_in),)),
+    Kind.STORAGE: ObjectTabs(((HOST_DRIVE_TABLE, _drives_of_host), (FILE_TABLE, _files))),
+    Kind.LOCAL_DRIVE: ObjectTabs(((_HOST_VM_TABLE, _vms_on_drive),)),
+    Kind.SWITCHES: ObjectTabs(((_without(SWITCH_TABLE, "nodes"), _switches),)),
+    Kind.SWITCH: ObjectTabs(((_without(CONNECTED_VM_TABLE, "owner"), _vms_on_switch),), summary=True),
+}
+"""The pages that differ on a standalone host."""
+
+
+def tabs_of(cluster: Cluster, kind: Kind) -> ObjectTabs:
+    """Return the tabs of a kind of object in this cluster, or on this standalone host."""
+    if cluster.is_standalone and kind in PAGES_OF_HOST:
+        return PAGES_OF_HOST[kind]
+    return PAGES[kind]

@@ -14,7 +14,7 @@ from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
-from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.details.object_tabs import tabs_of
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.features.health.tab import BadgeLook, HealthBadge, HealthTab, badge_of
@@ -26,6 +26,7 @@ from hvgui.gui.model.objects import (
     Kind,
     Ref,
     exists,
+    machine_of,
 )
 from hvgui.gui.model.scheduling import importing, importing_in_parts
 from hvgui.gui.style.settings import remember, remembered_text
@@ -39,7 +40,6 @@ from hvgui.gui.tables.storage_columns import (
 from hvgui.gui.tables.stored_files import StoredFileTable, table_for
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
-from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.gui.widgets.controls import discard, push_button, vbox, with_name
 from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
 
@@ -142,6 +142,14 @@ class DetailsPane(QWidget):
         return self._ref
 
     @property
+    def _page(self) -> ObjectTabs:
+        return tabs_of(self._cluster_view.cluster, self._ref.kind)
+
+    @property
+    def _machine(self) -> Ref:
+        return machine_of(self._cluster_view.cluster, self._ref)
+
+    @property
     def summary(self) -> SummaryTab:
         """The tab with an object's key values and properties."""
         return self._summary.contents
@@ -162,7 +170,7 @@ class DetailsPane(QWidget):
         if ref != self._ref:
             self._remove_error_cover()
         self._ref = ref
-        page = PAGES[ref.kind]
+        page = self._page
         is_other_kind = ref.kind is not self._kind
         self._kind = ref.kind
         if is_other_kind:
@@ -170,7 +178,7 @@ class DetailsPane(QWidget):
         if is_other_kind and page.events:
             self._cluster_view.last_look.begin_visit()
         if page.overview:
-            self.overview.show_ref(ref)
+            self.overview.show_ref(self._machine)
         if page.volume:
             self._volume_tab().show_ref(ref)
         if is_other_kind:
@@ -181,7 +189,7 @@ class DetailsPane(QWidget):
                 model.storage = ref
             model.show_scope(partial(rows, ref))
         for tab in self._graphs.values():
-            tab.show_ref(ref)
+            tab.show_ref(self._machine)
         if page.snapshots:
             self._snapshots_tab().show_ref(ref)
             self._show_checkpoint_count()
@@ -252,7 +260,7 @@ class DetailsPane(QWidget):
             self.show_ref(Ref(Kind.CLUSTER))
             return
         if self._summary.isVisible() and refresh:
-            self.summary.show_ref(self._cluster_view, self._ref)
+            self.summary.show_ref(self._cluster_view, self._machine)
         if self._map is not None and self._map.isVisible() and refresh:
             self._map.refresh()
         if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
@@ -285,7 +293,8 @@ class DetailsPane(QWidget):
         yield from importing("hvgui.gui.details.summary_tab", "hvgui.gui.details.properties", "hvgui.gui.details.tiles")
         self.summary.ensurePolished()
         yield
-        self._hide_unless_listed(self._table(VM_TABLE))  # A node has it too.
+        vm_table, _ = tabs_of(self._cluster_view.cluster, Kind.SERVICES).tables[0]
+        self._hide_unless_listed(self._table(vm_table))  # A node has it too.
         yield
         yield from importing_in_parts("hvgui.gui.features.vms.checkpoints.tab")
         for build in (self._snapshots_tab, self._disks_tab):
@@ -321,12 +330,12 @@ class DetailsPane(QWidget):
         self.tabs.blockSignals(True)
         for model in self._models.values():
             model.set_shown(False)
-        for tab, title in self._tabs_of(PAGES[self._ref.kind]):
+        for tab, title in self._tabs_of(self._page):
             self.tabs.addTab(tab, title)
         # A single tab has no titles. Tab would stop at them all the same, and never get past.
         self.tabs.setFocusPolicy(Qt.FocusPolicy.TabFocus if self.tabs.count() > 1 else Qt.FocusPolicy.NoFocus)
         wanted_tab = remembered_text(f"details/tab/{self._ref.kind.name}")
-        if PAGES[self._ref.kind].events:
+        if self._page.events:
             wanted_tab = self.happened.objectName()
         self.tabs.setCurrentIndex(0)
         self.open_tab(wanted_tab)
@@ -520,10 +529,10 @@ class DetailsPane(QWidget):
 
     def _run_on_object(self, name: str) -> None:
         command_id, _, page = name.partition("#")
-        self._context.window.run_command(command_id, page, (self._ref,))
+        self._context.window.run_command(command_id, page, (self._machine,))
 
     def _correct_processors(self) -> None:
-        self._context.window.open_settings((self._ref,), "processors", Input.NODE_PROCESSORS)
+        self._context.window.open_settings((self._machine,), "processors", Input.NODE_PROCESSORS)
 
     def _open_graphs(self) -> None:
         self.open_tab(GraphTopic.FIGURES.value)
@@ -594,7 +603,7 @@ class DetailsPane(QWidget):
         for table_id, view in self.tables.items():
             self._models[table_id].set_shown(view is current_table)
         if current is self._summary:
-            self.summary.show_ref(self._cluster_view, self._ref)
+            self.summary.show_ref(self._cluster_view, self._machine)
         elif self.pool is not None and current is self.pool:
             self.pool.refresh()
         elif self._map is not None and current is self._map:
@@ -606,7 +615,7 @@ class DetailsPane(QWidget):
         """Return how much of the health report the current page needs."""
         if self.tabs.currentWidget() is self.health:
             return Depth.COMPLETE
-        page = PAGES[self._ref.kind]
+        page = self._page
         # On the pages of an imported cluster, a forecast has to say if a fix is only in the lab.
         is_imported = bool(self._cluster_view.cluster.readings.by_date)
         if page.health or page.volume or is_imported:

@@ -68,15 +68,22 @@ Section = tuple[str, Rows]
 """A heading with its rows."""
 _ONLY_SIMULATED = ("Memory writes", "Clients", "Video stream", "Misconfiguration")
 """The captions of the rows that only a simulated cluster has."""
+_NEED_A_CLUSTER = (
+    *("Owner node", "Highly available", "Memory writes", "Membership", "Vote", "Site and rack", "Misconfiguration"),
+    *("Simultaneous live migrations", "Features", "Coordinator"),
+)
+"""The captions of the rows that a standalone host goes without."""
 
 
 def properties(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     """Return all sections of an object."""
     sections = (*_last_known(cluster_view, ref), *_sections(cluster_view, ref))
     sections = tuple((heading, with_unread_marked(cluster_view.cluster, ref, rows)) for heading, rows in sections)
-    if is_simulated():
+    left_out = set() if is_simulated() else set(map(tr, _ONLY_SIMULATED))
+    if cluster_view.cluster.is_standalone:
+        left_out.update(map(tr, _NEED_A_CLUSTER))
+    if not left_out:
         return sections
-    left_out = {tr(caption) for caption in _ONLY_SIMULATED}
     return tuple((heading, tuple(row for row in rows if row[0] not in left_out)) for heading, rows in sections)
 
 
@@ -86,6 +93,8 @@ def _last_known(cluster_view: ClusterView, ref: Ref) -> list[Section]:
     match ref.kind:
         case Kind.VM:
             parts = last_known_of(cluster, cluster.vms[ref.vm])
+        case Kind.NODE if cluster.is_standalone:
+            parts = [part for part in cluster.gaps.last_known if not part.vms]
         case Kind.NODE:
             parts = last_known_of(cluster, cluster.nodes[ref.node])
         case Kind.CLUSTER:
@@ -102,6 +111,8 @@ def _sections(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     match ref.kind:
         case Kind.VM:
             return _vm(cluster_view, cluster_view.cluster.vms[ref.vm])
+        case Kind.NODE if cluster_view.cluster.is_standalone:
+            return _host(cluster_view, ref)
         case Kind.NODE:
             return _node(cluster_view, ref)
         case Kind.CLUSTER:
@@ -117,10 +128,12 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
     sections: list[Section] = [(tr("At a glance"), facts)]
     if protection:
         sections.append((tr("Protection"), protection))
+    if not cluster.is_standalone:
+        failover = (*failover_rows(cluster_view, vm), *site_rows(cluster, vm), *vm_resiliency_rows(cluster, vm))
+        sections.append((tr("Failover"), failover))
     network_heading = "Network and clients" if is_simulated() else "Network"
     return (
         *sections,
-        (tr("Failover"), (*failover_rows(cluster_view, vm), *site_rows(cluster, vm), *vm_resiliency_rows(cluster, vm))),
         (
             tr("General"),
             (
@@ -245,6 +258,24 @@ def _network(cluster: Cluster, vm: VirtualMachine) -> Rows:
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     cluster = cluster_view.cluster
+    sections = [*load_balancing_sections(cluster_view, ref.node), *_machine(cluster_view, ref)]
+    if is_simulated():
+        sections.append((tr("Heartbeats"), heartbeat_rows(cluster_view, ref.node)))
+    return (*sections, *_connections(cluster, cluster.nodes[ref.node]))
+
+
+def _host(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
+    cluster = cluster_view.cluster
+    sections = _machine(cluster_view, ref)
+    if switches := _switch_rows(cluster, cluster.nodes[ref.node]):
+        sections.append((tr("Virtual switches"), switches))
+    lab_file = (tr("Lab file"), str(cluster_view.bridge.session.path))
+    return (*sections, (tr("Data sources"), (lab_file, *source_rows(cluster, cluster_view))))
+
+
+def _machine(cluster_view: ClusterView, ref: Ref) -> list[Section]:
+    """Return the sections on a node's system and hardware."""
+    cluster = cluster_view.cluster
     node = cluster.nodes[ref.node]
     processor = node.processor
     limit = str(live_migration_limit(cluster, ref.node))
@@ -255,7 +286,6 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     virtualization = marked(virtualization_text(node), is_unread and node.hardware_virtualisation)
     misconfiguration = marked(misconfiguration_text(cluster, node), is_unread and not node.set_up_wrongly)
     sections: list[Section] = [
-        *load_balancing_sections(cluster_view, ref.node),
         (
             tr("General"),
             (
@@ -293,9 +323,7 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     ]
     if drives := drive_rows(cluster, ref.node):
         sections.append((tr("Local drives"), drives))
-    if is_simulated():
-        sections.append((tr("Heartbeats"), heartbeat_rows(cluster_view, ref.node)))
-    return (*sections, *_connections(cluster, node))
+    return sections
 
 
 def _processor_model(cluster: Cluster, node: Node) -> str:
@@ -318,19 +346,22 @@ def _link_row(cluster: Cluster, link: Link) -> tuple[str, str]:
     return cluster.networks[link.network].name, sourced(text, cluster, Input.LINK_SPEED, link)
 
 
-def _connections(cluster: Cluster, node: Node) -> tuple[Section, ...]:
-    """List a node's links, virtual switches and storage paths."""
-    links = [link for link in cluster.links.values() if link.node == node.id]
-    switches = tuple(
+def _switch_rows(cluster: Cluster, node: Node) -> Rows:
+    return tuple(
         (switch.name, tr(KIND_TEXTS[switch_kind_on(cluster, switch, node.id)]))
         for switch in every_switch(cluster)
         if switch.is_on(node.id)
     )
+
+
+def _connections(cluster: Cluster, node: Node) -> tuple[Section, ...]:
+    """List a node's links, virtual switches and storage paths."""
+    links = [link for link in cluster.links.values() if link.node == node.id]
     paths = [(san.name, path_text(cluster, node.id, san)) for san in cluster.sans.values()]
     storage_heading = "Storage" if cluster.pool.exists else "Storage paths"
     return (
         (tr("Links"), tuple(_link_row(cluster, link) for link in links)),
-        (tr("Virtual switches"), switches),
+        (tr("Virtual switches"), _switch_rows(cluster, node)),
         (tr(storage_heading), (*paths, *mpio_rows(cluster, node))),
     )
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
@@ -18,11 +19,12 @@ from hvgui.cluster.rules.knowledge.figures import (
 from hvgui.cluster.rules.knowledge.last_known import last_known_of
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.versions import releases_title
+from hvgui.cluster.rules.versions import platform_product, releases_title
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, in_seconds
 from hvgui.gui.details.list_counts import counts_text
+from hvgui.gui.details.node_drives import space_text
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_contents, place_tint, place_title
 from hvgui.gui.model.labels.following import last_known_text, silence_text
@@ -37,7 +39,7 @@ from hvgui.gui.model.labels.storage import use_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.looks.look import Look
-from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
+from hvgui.gui.model.objects import Kind, Ref, local_drive_at, machine_of, node_ref, place_at
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr, vm_count_text
 
@@ -56,6 +58,8 @@ class StateLine(NamedTuple):
 
 def state_line(cluster_view: ClusterView, ref: Ref) -> StateLine:
     """Return the line for an object."""
+    if ref.kind is Kind.CLUSTER and cluster_view.cluster.is_standalone:
+        return _host(cluster_view, machine_of(cluster_view.cluster, ref))
     return _LINE_OF_KIND.get(ref.kind, _group)(cluster_view, ref)
 
 
@@ -93,10 +97,7 @@ def _cluster(cluster_view: ClusterView, _ref: Ref) -> StateLine:
         nodes=counted(len(members(cluster)), "{count} node", "{count} nodes"),
         vms=counted(len(cluster.vms), *vms),
     )
-    if read is not None:
-        is_newest = cluster.readings.by_date[-1] == own
-        template = "Read on {date}." if is_newest else "As of {date}; a later reading exists."
-        rest = f"{rest} {tr(template, date=format_date(read))}"
+    rest = _with_date(rest, cluster)
     if not cluster_view.quorum_status.active:
         return StateLine(rest, tr("Stopped."), Rating.BAD)
     isolated = [node.name for node in cluster.nodes.values() if node.isolated_since_ns is not None]
@@ -105,6 +106,25 @@ def _cluster(cluster_view: ClusterView, _ref: Ref) -> StateLine:
         return StateLine(rest, state, Rating.WARNING)
     upgrade = upgrade_text(cluster)
     return StateLine("", upgrade, Rating.WARNING) if upgrade else StateLine(rest)
+
+
+def _with_date(text: str, cluster: Cluster) -> str:
+    """Append the date of the reading from which a lab was made."""
+    own = cluster.readings.own
+    if own is None or own.date is None or not is_simulated():
+        return text
+    is_newest = cluster.readings.by_date[-1] == own
+    template = "Read on {date}." if is_newest else "As of {date}; a later reading exists."
+    return f"{text} {tr(template, date=format_date(own.date))}"
+
+
+def _host(cluster_view: ClusterView, ref: Ref) -> StateLine:
+    cluster = cluster_view.cluster
+    line = _node(cluster_view, ref)
+    rest = line.rest.removeprefix(f"{look_of(cluster, ref).state}. ")
+    if not cluster.gaps.is_partial:  # Until then, the release may be assumed.
+        rest = f"{platform_product(cluster)}. {rest}"
+    return line._replace(rest=_with_date(rest, cluster))
 
 
 def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
@@ -173,7 +193,7 @@ def _vm(cluster_view: ClusterView, ref: Ref) -> StateLine:
     if vm.state is VmState.RUNNING and since_ns is not None:
         span = rough_span(in_seconds(cluster_view.time_ns - since_ns))
         standing = tr("{state} on {node}. Uptime: {span}.", state=state, node=where, span=span)
-    rest = "" if vm.highly_available else tr("Not highly available.")
+    rest = "" if vm.highly_available or cluster.is_standalone else tr("Not highly available.")
     rest = _with_age(rest, cluster_view, vm)
     if look.remark:
         return StateLine(f"{standing} {rest}".rstrip(), f"{look.remark}.", look.rating)
@@ -218,6 +238,13 @@ def _volume(cluster_view: ClusterView, ref: Ref) -> StateLine:
         if volume.share:
             where = tr("{path}, an SMB share of {size}.", size=size, path=volume.path)
     return _unless_usual(look_of(cluster, ref), where)
+
+
+def _local_drive(cluster_view: ClusterView, ref: Ref) -> StateLine:
+    cluster = cluster_view.cluster
+    look = look_of(cluster, ref)
+    rest = f"{space_text(local_drive_at(cluster, ref))}."
+    return StateLine(rest, f"{look.remark}.", look.rating) if look.trouble else StateLine(rest)
 
 
 def _lun(cluster_view: ClusterView, ref: Ref) -> StateLine:
@@ -268,6 +295,7 @@ _LINE_OF_KIND = {
     Kind.SEARCH: _folder_or_search,
     Kind.POOL: _pool,
     Kind.VOLUME: _volume,
+    Kind.LOCAL_DRIVE: _local_drive,
     Kind.LUN: _lun,
     Kind.SAN: _san,
     Kind.SWITCH: _switch,

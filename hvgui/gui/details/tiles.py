@@ -267,10 +267,10 @@ def _switch_or_link(cluster: Cluster, ref: Ref) -> tuple[ValueTile, ...]:
         lacking = len(lacking_nodes(cluster, switch))
         every = len(cluster.nodes)
         on_nodes = tr("{count} of {every}", count=every - lacking, every=every)
-        return (
-            ValueTile(tr("Connected VMs"), f"{len(vms_on_switch(cluster, switch.name)):,}"),
-            ValueTile(tr("Nodes"), on_nodes, look_of(cluster, ref).state_tone),
-        )
+        connected = ValueTile(tr("Connected VMs"), f"{len(vms_on_switch(cluster, switch.name)):,}")
+        if cluster.is_standalone:
+            return (connected,)
+        return (connected, ValueTile(tr("Nodes"), on_nodes, look_of(cluster, ref).state_tone))
     if ref.kind is Kind.LINK:
         link = cluster.links[ref.link]
         is_assumed = rests_on_stand_in(cluster, link, Input.LINK_SPEED)

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.changes import Record
-from hvgui.cluster.records.storage import Controller, DiskKey, Slot
+from hvgui.cluster.records.storage import Controller, DiskKey, NodeDrive, Slot
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.cluster.rules.switches import possible_switches
@@ -49,6 +49,8 @@ class Kind(enum.IntEnum):
     """A Storage Spaces Direct pool. Its number is that of the SAN record that stands for it."""
     DRIVE = 22
     """A drive of the pool."""
+    LOCAL_DRIVE = 23
+    """A drive of a standalone host, such as its `D:`."""
     FOLDER = 30
     """A folder: see `folders`."""
     SEARCH = 31
@@ -60,6 +62,10 @@ class Kind(enum.IntEnum):
         return _ICONS[self]
 
 
+ROWS_OF_CLUSTER = frozenset(
+    {Kind.NODES, Kind.NODE, Kind.PLACE, Kind.VOLUMES, Kind.SAN, Kind.LUN, Kind.NETWORKS, Kind.NETWORK, Kind.LINK}
+)
+"""The kinds that the tree of a standalone host goes without."""
 _ICONS = {
     Kind.CLUSTER: "sitemap",
     Kind.PLACE: "columns-3",
@@ -67,7 +73,7 @@ _ICONS = {
     **dict.fromkeys((Kind.VM, Kind.SERVICES), "device-desktop"),
     **dict.fromkeys((Kind.VOLUME, Kind.VOLUMES), "stack-2"),
     **dict.fromkeys((Kind.STORAGE, Kind.SAN, Kind.POOL), "database"),
-    **dict.fromkeys((Kind.LUN, Kind.DRIVE), "device-sd-card"),
+    **dict.fromkeys((Kind.LUN, Kind.DRIVE, Kind.LOCAL_DRIVE), "device-sd-card"),
     **dict.fromkeys((Kind.DISK, Kind.FILE), "hard-disk"),
     **dict.fromkeys((Kind.NETWORK, Kind.NETWORKS), "network"),
     **dict.fromkeys((Kind.SWITCH, Kind.SWITCHES), "switch"),
@@ -149,6 +155,26 @@ def node_ref(node: int) -> Ref:
     return Ref(Kind.NODE, node)
 
 
+def machine_of(cluster: Cluster, ref: Ref) -> Ref:
+    """Return the node that the root of the tree stands for on a standalone host. Any other object stays itself."""
+    if cluster.is_standalone and ref.kind is Kind.CLUSTER:
+        return next(map(node_ref, cluster.nodes), ref)
+    return ref
+
+
+def in_tree(cluster: Cluster, ref: Ref) -> Ref:
+    """Return the row that shows an object. The root shows a standalone host, and what only a cluster has rows for."""
+    if cluster.is_standalone and ref.kind in ROWS_OF_CLUSTER:
+        return Ref(Kind.CLUSTER)
+    return ref
+
+
+def storage_of_host(cluster: Cluster) -> list[Ref]:
+    """Return a standalone host's drives, and then the file shares that have disks of its VMs."""
+    drives = sorted(cluster.node_drives.values(), key=attrgetter("key"))
+    return [*map(local_drive_ref, drives), *(Ref(Kind.VOLUME, volume) for volume in cluster.volumes)]
+
+
 def link_ref(node: int, network: int) -> Ref:
     """Return the Ref of a node's link to a network."""
     return Ref(Kind.LINK, node << _LINK_BITS | network)
@@ -168,6 +194,16 @@ def san_ref(cluster: Cluster, san: int) -> Ref:
 def drive_ref(drive: DriveKey) -> Ref:
     """Return the Ref of a drive of the pool."""
     return Ref(Kind.DRIVE, drive[0] << _LINK_BITS | drive[1])
+
+
+def local_drive_ref(drive: NodeDrive) -> Ref:
+    """Return the Ref of a standalone host's drive."""
+    return Ref(Kind.LOCAL_DRIVE, zlib.crc32(drive.path.lower().encode()))
+
+
+def local_drive_at(cluster: Cluster, ref: Ref) -> NodeDrive:
+    """Return a standalone host's drive. Raises LookupError if it's gone."""
+    return {local_drive_ref(drive): drive for drive in cluster.node_drives.values()}[ref]
 
 
 def file_ref(key: DiskKey) -> Ref:
@@ -230,11 +266,12 @@ def record_of(cluster: Cluster, ref: Ref) -> Record | None:
     if ref.kind is Kind.DISK:
         vm, slot = ref.disk
         machine = cluster.vms.get(vm)
-        if machine is not None and any(disk.slot == slot for disk in machine.disks):
-            return machine
-        return None
+        has_disk = machine is not None and any(disk.slot == slot for disk in machine.disks)
+        return machine if has_disk else None
     if ref.kind is Kind.FILE:
         return next((disk for key, disk in cluster.detached_disks.items() if file_ref(key) == ref), None)
+    if ref.kind is Kind.LOCAL_DRIVE:
+        return next((drive for drive in cluster.node_drives.values() if local_drive_ref(drive) == ref), None)
     if ref.kind is Kind.SWITCH:
         return next((switch for switch in possible_switches(cluster) if switch_ref(switch.name) == ref), None)
     records = _RECORDS.get(ref.kind)

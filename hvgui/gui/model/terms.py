@@ -1,7 +1,7 @@
 """How the window speaks of what it shows: a lab with its own clock, or a followed cluster with the time of day.
 
 A process has one window, so views needn't pass this on. They write their texts for a lab, and `tr` replaces those that
-would be wrong on a followed cluster.
+would be wrong on a followed cluster, or on a standalone host.
 """
 
 from __future__ import annotations
@@ -24,12 +24,16 @@ class _Shown:
 def use_terms_for(bridge: Bridge | None) -> None:
     """Speak of this lab or followed cluster from now on. None: nothing is open."""
     _Shown.followed = None if bridge is None or bridge.following is None else bridge
-    if _Shown.followed is None:
-        use_texts({})
-        return
-    from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS  # noqa: PLC0415  a lab doesn't need them
+    texts: dict[str, str] = {}
+    if _Shown.followed is not None:
+        from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS  # noqa: PLC0415  a lab doesn't need them
 
-    use_texts(FOLLOWED_TEXTS)
+        texts = FOLLOWED_TEXTS
+    if bridge is not None and bridge.cluster.is_standalone:
+        from hvgui.gui.model.host_texts import with_host_texts  # noqa: PLC0415  a cluster doesn't need them
+
+        texts = with_host_texts(texts)
+    use_texts(texts)
 
 
 def is_simulated() -> bool:

@@ -14,9 +14,10 @@ from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
-from hvgui.gui.model.labels.vms import BRANCHES, node_name
+from hvgui.gui.model.labels.vms import BRANCHES, node_name, ref_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import (
+    ROWS_OF_CLUSTER,
     Kind,
     Ref,
     key_in_search,
@@ -25,6 +26,7 @@ from hvgui.gui.model.objects import (
     place_ref,
     ref_of,
     san_ref,
+    storage_of_host,
     switch_ref,
     tree_key,
     vm_keys,
@@ -194,25 +196,28 @@ class Inventory:
         nodes = tuple((node.id, node.name, node.place, node.is_member) for node in cluster.nodes.values())
         folders = self._cluster_view.folders
         arranged = (tuple(folders.folders.values()), tuple(folders.searches.values()))
-        return (cluster.has_shared_volumes, sans, luns, volumes, nodes, tuple(cluster.links), switches, arranged)
+        storage = (cluster.has_shared_volumes, sans, luns, volumes, tuple(cluster.node_drives))
+        return (storage, nodes, tuple(cluster.links), switches, arranged)
 
     def branches(self) -> Branches:
         """Return the current structure of the tree."""
         switches = self._switch_names()
         self._things = self._named_things(switches)
-        children: dict[int, list[int]] = {
-            tree_key(Ref(Kind.CLUSTER)): [
-                tree_key(Ref(kind))
-                for kind in BRANCHES
-                # As in Failover Cluster Manager, the group exists only after the feature was enabled.
-                if kind is not Kind.VOLUMES or self._cluster_view.cluster.has_shared_volumes
-            ]
-        }
+        groups = [tree_key(Ref(kind)) for kind in BRANCHES if self._has_group(kind)]
+        children = {tree_key(Ref(Kind.CLUSTER)): groups}
         self._add_vms(children)
         self._add_storage(children)
-        self._add_networks(children)
+        if self._has_group(Kind.NETWORKS):
+            self._add_networks(children)
         self._add_switches(children, switches)
         return Branches(children)
+
+    def _has_group(self, kind: Kind) -> bool:
+        cluster = self._cluster_view.cluster
+        if cluster.is_standalone:
+            return kind not in ROWS_OF_CLUSTER
+        # As in Failover Cluster Manager, the group exists only after the feature was enabled.
+        return kind is not Kind.VOLUMES or cluster.has_shared_volumes
 
     def _ordered(self) -> list[VmId]:
         if self._order is None:
@@ -239,6 +244,8 @@ class Inventory:
             nodes = [node for node in nodes if below[node.id] or self._node_passes(node.id)]
         self.vms_shown = len(shown)
         self._add_vm_group(children, shown)
+        if not self._has_group(Kind.NODES):
+            return
         for node in nodes:
             children[tree_key(node_ref(node.id))] = vm_keys(below[node.id], on_node=True)
         self._add_nodes(children, nodes)
@@ -323,6 +330,10 @@ class Inventory:
 
     def _add_storage(self, children: dict[int, list[int]]) -> None:
         cluster = self._cluster_view.cluster
+        if cluster.is_standalone:
+            shown = (ref for ref in storage_of_host(cluster) if self._name_matches(ref_name(cluster, ref)))
+            children[tree_key(Ref(Kind.STORAGE))] = list(map(tree_key, shown))
+            return
         sans: list[int] = []
         for san in sorted(cluster.sans.values(), key=lambda san: name_key(san.name)):
             luns = [lun for lun in cluster.luns.values() if lun.san == san.id]

@@ -29,7 +29,7 @@ from hvgui.gui.model.labels.network import (
 )
 from hvgui.gui.model.labels.nodes import node_vms_text
 from hvgui.gui.model.labels.states import percent
-from hvgui.gui.model.labels.storage import coordinator_text, use_text
+from hvgui.gui.model.labels.storage import coordinator_text, free_space_text, use_text
 from hvgui.gui.model.labels.vms import (
     BRANCHES,
     conflict_text,
@@ -42,7 +42,7 @@ from hvgui.gui.model.labels.vms import (
 from hvgui.gui.model.looks.any_object import KINDS_WITH_LOOK, look_of
 from hvgui.gui.model.looks.look import Look
 from hvgui.gui.model.looks.starving import measured_look
-from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, place_at
+from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, local_drive_at, machine_of, place_at, storage_of_host
 from hvgui.gui.style.translate import counted, tr
 
 _EVERY_VM = Ref(Kind.SERVICES)
@@ -65,6 +65,7 @@ def cell_text(cluster_view: ClusterView, ref: Ref, column: int) -> str:
 def state_text(cluster_view: ClusterView, ref: Ref) -> str:
     """Return a row's state, or the number of objects in a group."""
     cluster = cluster_view.cluster
+    ref = machine_of(cluster, ref)
     if ref.kind in KINDS_WITH_LOOK:
         return _object_text(cluster_view, ref)
     if ref.kind is Kind.CLUSTER:
@@ -96,6 +97,8 @@ def _plain_fact(cluster: Cluster, ref: Ref) -> str:
         case Kind.LUN:
             lun = cluster.luns[LunId(ref.number)]
             return with_mark(format_bytes(lun.size_bytes), cluster, lun, Input.VOLUME_SIZE)
+        case Kind.LOCAL_DRIVE:
+            return free_space_text(local_drive_at(cluster, ref))
         case Kind.SWITCH:
             return tr(KIND_TEXTS[switch_of(cluster, ref).kind])
         case _:
@@ -113,6 +116,7 @@ def _migration_step(cluster_view: ClusterView, vm: VmId) -> str:
 def cell_icon(cluster_view: ClusterView, ref: Ref) -> Drawing:
     """Return the name and tint of a row's icon. That of a group has the worst trouble in it."""
     cluster = cluster_view.cluster
+    ref = machine_of(cluster, ref)
     if ref.kind in KINDS_WITH_LOOK:
         return measured_look(cluster_view, ref).drawing
     match ref.kind:
@@ -133,9 +137,10 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, Tone | 
     A node shows its number of VMs, a volume its usage, and a VM nothing. If every row showed its state, those with a
     problem would be hard to find.
     """
+    cluster = cluster_view.cluster
+    ref = machine_of(cluster, ref)
     if ref.kind not in (Kind.VM, Kind.NODE, Kind.VOLUME):
         return None
-    cluster = cluster_view.cluster
     look = measured_look(cluster_view, ref)
     if not look.has_usual_state:
         return None
@@ -144,7 +149,7 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, Tone | 
     if ref.kind is Kind.VOLUME:
         volume = cluster.volumes[VolumeId(ref.number)]
         return percent(volume.used_bytes / max(1, volume.size_bytes)), look.trouble or Ink.MUTED
-    if ref.kind is Kind.NODE:
+    if ref.kind is Kind.NODE and not cluster.is_standalone:
         return f"{len(cluster.vms_on(ref.node)):,}", Ink.MUTED
     return None if look.remark else ("", None)
 
@@ -152,6 +157,7 @@ def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, Tone | 
 def tool_tip(cluster_view: ClusterView, ref: Ref) -> str:
     """Return details that don't fit in the row."""
     cluster = cluster_view.cluster
+    ref = machine_of(cluster, ref)
     if ref.kind is Kind.VM:
         vm = cluster.vms[ref.vm]
         lines = [
@@ -237,6 +243,8 @@ def branch_tint(cluster_view: ClusterView, kind: Kind) -> Tone:
     cluster = cluster_view.cluster
     if kind is Kind.SERVICES:
         return vms_tint(cluster_view)
+    if kind is Kind.STORAGE and cluster.is_standalone:
+        return worst_tint(look_of(cluster, ref).trouble for ref in storage_of_host(cluster))
     if kind is Kind.VOLUMES:
         return _volumes_tint(cluster)
     return cached(cluster, (_hardware_tint, kind), partial(_hardware_tint, cluster, kind))

@@ -51,6 +51,7 @@ _AFFINITY_RULES = ListedPage(
     ("keep together", "keep apart"),
     lambda release: release.features.affinity_rules,
     page_class="cluster_pages.rule_pages:AffinityRulesPage",
+    needs_cluster=True,
     icon="arrows-split-2",
 )
 _START_ORDER = ListedPage(
@@ -59,6 +60,7 @@ _START_ORDER = ListedPage(
     ("Start order after failures", "group sets"),
     lambda release: release.features.group_sets,
     page_class="cluster_pages.rule_pages:StartOrderPage",
+    needs_cluster=True,
     icon="stairs-down",
 )
 _STORAGE_PATHS = ListedPage(
@@ -66,6 +68,7 @@ _STORAGE_PATHS = ListedPage(
     "Storage paths",
     ("Storage path speed",),
     page_class="storage_pages:StoragePathsPage",
+    needs_cluster=True,
     icon="plug-connected",
     is_only_for_labs=True,
 )
@@ -118,6 +121,7 @@ _VM_PAGES = (
         "Failover",
         ("Properties", "priority", "preferred owners", "failback", "Make highly available"),
         page_class="vm_pages.failover_page:FailoverPage",
+        needs_cluster=True,
         icon="heartbeat",
         group="Cluster",
     ),
@@ -125,6 +129,7 @@ _VM_PAGES = (
         "resiliency",
         "Resiliency",
         page_class="vm_pages.resiliency_page:VmResiliencyPage",
+        needs_cluster=True,
         icon="hourglass",
         needs=lambda release: release.failures.isolates,
     ),
@@ -197,6 +202,7 @@ _NODE_PAGES = (
         "site",
         "Site and rack",
         page_class="node_pages.place_pages:SiteAndRackPage",
+        needs_cluster=True,
         icon=Kind.PLACE.icon,
         group="Cluster",
         needs=lambda release: release.failures.preferred_site,
@@ -206,6 +212,7 @@ _NODE_PAGES = (
         "Quorum vote",
         ("Remove quorum vote", "Restore quorum vote"),
         page_class="node_pages.place_pages:VotePage",
+        needs_cluster=True,
         icon="scale",
         needs=lambda release: release.failures.dynamic_witness,
     ),
@@ -213,6 +220,7 @@ _NODE_PAGES = (
         "misconfiguration",
         "Misconfiguration",
         page_class="node_pages.misconfiguration_page:MisconfigurationPage",
+        needs_cluster=True,
         icon="adjustments",
         words=tuple(MISCONFIGURATIONS.values()),
         group="Simulation",
@@ -386,18 +394,30 @@ _OF_CLUSTER = _settings(
 )
 _OF_POOL = _settings("pool.settings", STORAGE_MENU, "Sets the storage repair speed.", Kind.POOL)
 _OF_SAN = _settings("san.settings", STORAGE_MENU, "Sets the latency, paths and site of the storage system.", Kind.SAN)
+_OF_VOLUME = _settings(
+    "volume.settings", STORAGE_MENU, "Moves the coordinator, or changes access to the volume.", Kind.VOLUME
+)
+_OF_LUN = _settings("lun.settings", STORAGE_MENU, "Sets the owner of the LUN, and the nodes that can see it.", Kind.LUN)
+_OF_NETWORK = _settings(
+    "network.settings", NETWORK_MENU, "Sets the role of a network, and its links.", Kind.NETWORK, Kind.LINK
+)
 _OF_SWITCH = _settings("switch.settings", NETWORK_MENU, "Changes the switch's name, type and nodes.", Kind.SWITCH)
 
 COMMANDS = (
     replace(_OF_VMS, shortcut="Alt+Return"),
     # There is only one cluster and one pool, so they needn't be selected.
     replace(
-        _OF_CLUSTER, on=frozenset(), run=partial(_open, lambda _: (Ref(Kind.CLUSTER),)), reason=no_lab, changes=True
+        _OF_CLUSTER,
+        on=frozenset(),
+        run=partial(_open, lambda _: (Ref(Kind.CLUSTER),)),
+        reason=no_lab,
+        changes=True,
+        needs_cluster=True,
     ),
     _settings("node.settings", NODE_MENU, "Configures the hardware, site and quorum vote of nodes.", Kind.NODE),
-    _settings("volume.settings", STORAGE_MENU, "Moves the coordinator, or changes access to the volume.", Kind.VOLUME),
-    _settings("lun.settings", STORAGE_MENU, "Sets the owner of the LUN, and the nodes that can see it.", Kind.LUN),
-    replace(_OF_SAN, not_applicable=why_no_san),
+    replace(_OF_VOLUME, needs_cluster=True),
+    replace(_OF_LUN, needs_cluster=True),
+    replace(_OF_SAN, not_applicable=why_no_san, needs_cluster=True),
     replace(
         _OF_POOL,
         title="Pool settings...",
@@ -405,8 +425,9 @@ COMMANDS = (
         run=partial(_open, lambda context: (san_ref(context.cluster, context.cluster.pool.san),)),
         reason=no_lab,
         not_applicable=why_no_pool,
+        needs_cluster=True,
         changes=True,
     ),
-    _settings("network.settings", NETWORK_MENU, "Sets the role of a network, and its links.", Kind.NETWORK, Kind.LINK),
+    replace(_OF_NETWORK, needs_cluster=True),
     replace(_OF_SWITCH, reason=_why_not_one_switch),
 )

@@ -172,6 +172,7 @@ class Application(QObject):
         page.sample_wanted.connect(self._open_sample)
         page.recent_wanted.connect(self._open_path)
         page.own_cluster_wanted.connect(self._ask_about_own_cluster)
+        page.this_computer_wanted.connect(self._ask_about_this_computer)
         page.command_wanted.connect(self._run_command)
 
     def _run_command(self, command_id: str) -> None:
@@ -192,6 +193,11 @@ class Application(QObject):
         from hvgui.gui.shell.own_cluster_dialog import OwnClusterDialog  # noqa: PLC0415  not before it is wanted
 
         OwnClusterDialog(self.window.services, self.window).open()
+
+    def _ask_about_this_computer(self) -> None:
+        from hvgui.gui.shell.own_cluster_dialog import ThisComputerDialog  # noqa: PLC0415  not before it is wanted
+
+        ThisComputerDialog(self.window.services, self.window).open()
 
     def _open_path(self, path: str) -> None:
         self.window.services.open_path(path)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
 from functools import partial
 from typing import TYPE_CHECKING
@@ -95,6 +96,21 @@ _WIDTH_IN_LINES = 78
 _PADDING = 12
 _PICTURE_HEIGHT = 118
 _ICON_SIZE = 24
+_SERVICE_KEY = r"SYSTEM\CurrentControlSet\Services\vmms"
+"""Hyper-V's management service. Its tools can be installed without it. Reading the key needs no elevation."""
+
+
+def has_hyper_v() -> bool:
+    """Return whether Hyper-V is installed on this computer, without starting a program or contacting anything."""
+    if sys.platform == "win32":
+        import winreg  # noqa: PLC0415  only Windows has it
+
+        try:
+            winreg.OpenKey(winreg.HKEY_LOCAL_MACHINE, _SERVICE_KEY).Close()
+        except OSError:
+            return False
+        return True
+    return False
 
 
 class StartPage(QScrollArea):
@@ -104,6 +120,8 @@ class StartPage(QScrollArea):
     """Emitted with the ID of a command."""
     own_cluster_wanted = Signal()
     """Emitted to read or follow a real cluster."""
+    this_computer_wanted = Signal()
+    """Emitted to read or follow the Hyper-V of this computer."""
     sample_wanted = Signal(str)
     """Emitted with the name of the sample to open."""
     recent_wanted = Signal(str)
@@ -179,18 +197,29 @@ class StartPage(QScrollArea):
     def _own_and_recent(self) -> QGridLayout:
         grid = _grid()
         grid.addWidget(Label(tr("Bring your own"), self._column, role="section"), 0, 0)
+        computer = self._computer_card() if has_hyper_v() else None
         own = OfferCard(
             tr("Your own cluster"), tr("Import it, or watch it live"), "own", "plug-connected", self._column
         )
         own.clicked.connect(self.own_cluster_wanted)
-        grid.addWidget(own, 1, 0)
+        first_row = 1
+        if computer is not None:
+            grid.addWidget(computer, 1, 0, 1, 2)
+            first_row = 2
+        grid.addWidget(own, first_row, 0)
         for number, (title, about, name, drawing, command_id) in enumerate(_COMMAND_CARDS, start=1):
             card = OfferCard(tr(title), tr(about), name, drawing, self._column)
             card.clicked.connect(partial(self._emit_command, command_id))
-            grid.addWidget(card, 1 + number // 2, number % 2)
+            grid.addWidget(card, first_row + number // 2, number % 2)
         grid.addWidget(Label(tr("Continue"), self._column, role="section"), 0, 2)
-        grid.addWidget(self._recent(), 1, 2, 2, 2)
+        grid.addWidget(self._recent(), 1, 2, first_row + 1, 2)
         return grid
+
+    def _computer_card(self) -> OfferCard:
+        about = tr("It has Hyper-V. Import its VMs, or watch them live")
+        card = OfferCard(tr("This computer"), about, "this computer", "cpu", self._column)
+        card.clicked.connect(self.this_computer_wanted)
+        return card
 
     def _recent(self) -> QFrame:
         card = QFrame(self._column)

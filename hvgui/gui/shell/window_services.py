@@ -105,6 +105,12 @@ class WindowServices(QObject):
         steps = build(self._window, self.open_requested.emit, cluster, failure)
         open_in_steps(self._window.context, steps, OpenMode.OVER, ())
 
+    def read_dialog(self, name: str) -> None:
+        """Open the dialog that reads a cluster or a host into a lab, with this name filled in."""
+        context = self._window.context
+        steps = import_named("features.new_lab.import_cluster:read_cluster_dialog")(context, name)
+        open_in_steps(context, steps, OpenMode.OVER, ())
+
     def close_lab(self) -> None:
         """Close the lab and show the start page."""
         if self._close_dialogs():

@@ -41,6 +41,7 @@ from hvgui.gui.model.objects import (
     node_ref,
     place_ref,
     ref_of,
+    storage_of_host,
     tree_key,
     vm_ref,
 )
@@ -417,6 +418,11 @@ class TreeModel(QStandardItemModel):
         changed = self._volume_uses.items() - uses_before.items()
         return [tree_key(Ref(Kind.VOLUME, volume)) for volume, _ in changed]
 
+    def _keys_of_drives(self) -> list[int]:
+        """Return the keys of a standalone host's few drives, whose free space a refresh doesn't list either."""
+        cluster = self.cluster_view.cluster
+        return list(map(tree_key, storage_of_host(cluster))) if cluster.is_standalone else []
+
     def _may_change_networks(self, refresh: Refresh) -> bool:
         """Return whether VMs may have lost a network or have it back, which doesn't change their own records."""
         had_outages = self._has_outages
@@ -424,7 +430,7 @@ class TreeModel(QStandardItemModel):
         return (had_outages or self._has_outages) and (refresh.things or bool(refresh.nodes))
 
     def _notify_changed(self, refresh: Refresh) -> None:
-        keys = self._keys_of_changed_volumes()
+        keys = self._keys_of_changed_volumes() + self._keys_of_drives()
         if self._may_change_networks(refresh) or refresh.replaced or len(refresh.vms) > _MAX_SINGLE_VMS:
             self._notify_all()
             return
@@ -447,8 +453,8 @@ class TreeModel(QStandardItemModel):
             spans.update(self._whole_spans(parents))
         if spans:
             spans.update(self._whole_spans([_ROOT]))
-        if refresh.things:
-            # Recommendations are counted in the cluster's row.
+        if refresh.things or refresh.nodes:
+            # The root counts a cluster's recommendations, and has a standalone host's state.
             self._notify_row(_ROOT)
         self._notify_spans(spans)
 

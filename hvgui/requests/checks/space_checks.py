@@ -21,6 +21,7 @@ from hvgui.cluster.rules.volume_space import (
     reserved_bytes,
     room_limit,
 )
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.core.lack_of_room import LackOfSpace
 from hvgui.requests.core.needs import gap_of_vm, unread_warning
@@ -86,6 +87,7 @@ def unread_space_warnings(
 ) -> Iterator[Problem]:
     """Warn if a write only fits by a guess. `question` follows `it isn't known whether`."""
     name = place.name_in_sentence(cluster)
+    remedy = in_host_terms(remedy, is_standalone=cluster.is_standalone)
     volumes = () if place.volume is None else (place.volume,)
     gaps = [FactGap(Topic.VOLUME_SPACE, GapCause.MISSING, volumes=volumes)] if volumes else []
     if _outgrows_assumed_size(cluster, place, needed_bytes):
@@ -115,7 +117,8 @@ def unread_file_size_warnings(cluster: Cluster, vm: VirtualMachine, work: str) -
         max_bytes = max_files_bytes(cluster, vm)
         amount = "more space and time" if max_bytes is None else f"up to {format_bytes(max_bytes)}"
         text = f"The size of a disk file of {vm.name} wasn't read, so {work} can take {amount}."
-        yield unread_warning(text, READ_AGAIN, gap_of_vm(Topic.DISK_SIZES, vm), code=FILES_NOT_READ)
+        remedy = in_host_terms(READ_AGAIN, is_standalone=cluster.is_standalone)
+        yield unread_warning(text, remedy, gap_of_vm(Topic.DISK_SIZES, vm), code=FILES_NOT_READ)
 
 
 def unread_disks_warnings(

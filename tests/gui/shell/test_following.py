@@ -12,6 +12,7 @@ import numpy as np
 import pytest
 
 import hvgui.gui
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.incident import (
     IncidentAccount,
     IncidentKind,
@@ -26,6 +27,7 @@ from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.ring_buffers import gap_moments
 from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS
+from hvgui.gui.model.host_texts import HOST_TEXTS
 from hvgui.gui.shell.following.notifications import News
 from hvgui.gui.shell.following.time_controls import past_moment
 
@@ -99,12 +101,13 @@ def test_line_has_a_gap_only_where_readings_are_missing() -> None:
 
 
 @pytest.mark.thorough
-def test_every_replaced_text_exists_and_needs_no_other_values() -> None:
-    files = (path for path in Path(hvgui.gui.__file__).parent.rglob("*.py") if path.name != "followed_texts.py")
+@pytest.mark.parametrize(("own_file", "texts"), [("followed_texts.py", FOLLOWED_TEXTS), ("host_texts.py", HOST_TEXTS)])
+def test_every_replaced_text_exists_and_needs_no_other_values(own_file: str, texts: dict[str, str]) -> None:
+    files = (path for path in Path(hvgui.gui.__file__).parent.rglob("*.py") if path.name != own_file)
     sources = [path.read_text(encoding="utf-8") for path in files]
-    for text, replaced in FOLLOWED_TEXTS.items():
+    for text, replaced in texts.items():
         having = (ast.parse(source) for source in sources if f'"{text[:30]}' in source)
         constants = (node.value for tree in having for node in ast.walk(tree) if isinstance(node, ast.Constant))
-        assert text in constants
+        assert text in (what.title for what in Input) or text in constants
         given, used = ({part[1] for part in Formatter().parse(each)} - {None} for each in (text, replaced))
         assert used <= given

@@ -15,34 +15,14 @@ from hvgui.real_cluster.checking.real_check import check_connection
 from hvgui.real_cluster.following.past import import_full_reading
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.lines import Part
-from hvgui.real_cluster.practice.practice import SimulatedCluster
-from one_host import desktop, host_record
-from scripted_cluster import ScriptedCluster
+from one_host import desktop
+from scripted_host import HYPER_V, WORKSTATION, scripted_host
 
-_NO_NAMESPACE = {"id": "HRESULT 0x8004100e,GetCimInstanceCommand", "category": "MetadataError", "message": "Nein."}
-_RUNNING = {"Started": True, "StartMode": "Auto"}
-_WORKSTATION = {"Name": "LanmanWorkstation", **_RUNNING}
-_HYPER_V = {"Name": "vmms", **_RUNNING}
 _NO_RIGHTS = {"Msvm_SummaryInformation": [], "Msvm_VirtualSystemManagementService": []}
 
 
 def _with_cluster_service(mode):
-    return {"Win32_Service": [_WORKSTATION, _HYPER_V, {"Name": "ClusSvc", "Started": False, "StartMode": mode}]}
-
-
-def _host(**changed_tables):
-    """Return DESK1 behind a source. A test can change its `tables`, which are by class."""
-    host = ScriptedCluster(SimulatedCluster(host_record(desktop())))
-    host.tables = {
-        "MSCluster_Node": _NO_NAMESPACE,
-        "Win32_Service": [_WORKSTATION, _HYPER_V],
-        "Win32_ComputerSystem": [{"Name": "DESK1", "Domain": "WORKGROUP"}],
-        "Win32_Volume": [{"Name": "D:\\", "FreeSpace": 7 * GIB}, {"Name": "\\\\?\\Volume{1}\\", "FreeSpace": 1}],
-        "Msvm_VirtualSystemManagementService": [{"Name": "vmms"}],
-    } | changed_tables
-    simulated_table = host.wmi.table
-    host.wmi.table = lambda name, wmi: host.tables[wmi] if wmi in host.tables else simulated_table(name, wmi)
-    return host
+    return {"Win32_Service": [WORKSTATION, HYPER_V, {"Name": "ClusSvc", "Started": False, "StartMode": mode}]}
 
 
 def _started(host):
@@ -60,7 +40,7 @@ def _without_collector(host):
 
 
 def test_first_poll_is_a_host_before_the_collector_has_read_it():
-    host = _host()
+    host = scripted_host()
     host.source._configuration.begin_what_is_due = lambda _: None
     reading = host.start()
     (outline,) = (message for message in host.messages if isinstance(message, FullReading))
@@ -71,7 +51,7 @@ def test_first_poll_is_a_host_before_the_collector_has_read_it():
 
 
 def test_polls_have_the_drives_and_the_recording_has_the_host(tmp_path):
-    host = _host()
+    host = scripted_host()
     with contextlib.closing(FollowedSession(host.source, tmp_path / "host.hvrec")) as session:
         for _ in range(4):
             session.work()
@@ -90,37 +70,37 @@ def test_polls_have_the_drives_and_the_recording_has_the_host(tmp_path):
         (_NO_RIGHTS, TroubleKind.DENIED),
         ({"Msvm_SummaryInformation": {"id": "HRESULT 0x80041003"}}, TroubleKind.DENIED),
         ({"Msvm_SummaryInformation": {"id": "HRESULT 0x80041001"}}, TroubleKind.OTHER),
-        ({"Win32_Service": [_WORKSTATION]}, TroubleKind.NO_TOOLS),
-        ({"Win32_Service": [_WORKSTATION, _HYPER_V | {"Started": False}]}, TroubleKind.OTHER),
+        ({"Win32_Service": [WORKSTATION]}, TroubleKind.NO_TOOLS),
+        ({"Win32_Service": [WORKSTATION, HYPER_V | {"Started": False}]}, TroubleKind.OTHER),
         ({"Win32_Service": []}, TroubleKind.NOT_FOUND),
         (_with_cluster_service("Auto"), TroubleKind.NOT_FOUND),
     ],
 )
 def test_nothing_is_shown_of_a_node_or_of_a_host_without_its_vms(tables, kind):
-    host = _started(_host(**tables))
+    host = _started(scripted_host(**tables))
     (trouble,) = host.troubles
     assert (trouble.kind, trouble.is_final, host.readings) == (kind, True, [])
     assert ("Hyper-V Administrators" in trouble.sentence) is (kind is TroubleKind.DENIED)
 
 
 def test_host_without_vms_is_shown():
-    assert _host(Msvm_SummaryInformation=[]).start().vms == ()
+    assert scripted_host(Msvm_SummaryInformation=[]).start().vms == ()
 
 
 def test_disabled_cluster_service_needs_the_collectors_word():
-    assert _started(_host(**_with_cluster_service("Disabled"))).readings
-    assert not _started(_without_collector(_host(**_with_cluster_service("Disabled")))).readings
+    assert _started(scripted_host(**_with_cluster_service("Disabled"))).readings
+    assert not _started(_without_collector(scripted_host(**_with_cluster_service("Disabled")))).readings
 
 
 @pytest.mark.parametrize("number", ["0x80070005", "0x8007052E", "0x803380E4", "0x80338012"])
 def test_no_question_follows_a_sign_in_that_has_failed(number):
-    host = _started(_host(MSCluster_Node={"id": f"HRESULT {number}"}))
+    host = _started(scripted_host(MSCluster_Node={"id": f"HRESULT {number}"}))
     assert ([question.part for _, question in host.asked], host.collected) == ([Part.CLUSTER], [])
 
 
 @pytest.mark.parametrize("tables", [_NO_RIGHTS, _with_cluster_service("Auto")])
 def test_vms_stay_and_nothing_counts_as_read_after_a_change(tmp_path, tables):
-    host = _host()
+    host = scripted_host()
     with contextlib.closing(FollowedSession(host.source, tmp_path / "host.hvrec")) as session:
         for number in range(6):
             session.work()

@@ -168,10 +168,11 @@ class InventoryNodes:
         state = NodeState.ISOLATED if isolation_flags else _state(member)
         system = host.child("ComputerSystem")
         installed = self._memory_bytes(name, host, system)
+        stand_in = Origin(Source.ASSUMED) if self.is_standalone else _LIKE_ANOTHER
         if not installed:
-            self._findings.came_from(Input.NODE_MEMORY, node, _LIKE_ANOTHER)
+            self._findings.came_from(Input.NODE_MEMORY, node, stand_in)
         if not host.raw("Processors") and not _vm_host(host).has("LogicalProcessorCount"):
-            self._findings.came_from(Input.NODE_PROCESSORS, node, _LIKE_ANOTHER)
+            self._findings.came_from(Input.NODE_PROCESSORS, node, stand_in)
         own_domain = system.text("Domain") or domain
         is_drain_failed = state is NodeState.PAUSED and has_failed_drain(member)
         return Node(

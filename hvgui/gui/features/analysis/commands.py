@@ -58,6 +58,7 @@ REPORT_COMMANDS = (
         run=_view_report,
         reason=_no_report,
         explanation="Opens the last validation report of this lab in your browser.",
+        needs_cluster=True,
     ),
     Command(
         "cluster.status-report",

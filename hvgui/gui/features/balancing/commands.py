@@ -34,5 +34,6 @@ COMMANDS = (
         reason=no_lab,
         changes=False,
         explanation="Shows which migrations would even out the load of the nodes, and runs them now or automatically.",
+        needs_cluster=True,
     ),
 )

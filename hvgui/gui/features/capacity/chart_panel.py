@@ -102,6 +102,9 @@ class ChartPanel(Panel):
 
     def show_report(self, report: CapacityReport, answer: Brief, option: CapacityOption | None) -> None:
         """Show the dates on the buttons, and what the selected one stands for, with an option drawn in."""
+        offered = {"details", *(card.key for card in report.cards)}
+        for key, button in self.buttons.items():
+            button.setVisible(key in offered)
         for card in report.cards:
             _label(self.buttons[card.key], f"{card.title}: {_short_answer(card)}", card.rating, card.detail)
         self._label_details(answer)

@@ -124,7 +124,9 @@ def question_page(
     like = choice("like", tr("&New VMs are like"), chosen, likes)
     size_rows, read_size = _size_fields(cluster, report, lambda: like.value == _OWN_SIZE)
     failures = {spare: capitalized(spare.loss) for spare in SpareFor}
-    spare_for = choice("spare for", tr("Room for the &loss of"), question.spare_for, failures)
+    spare_for = choice(
+        "spare for", tr("Room for the &loss of"), question.spare_for, failures, shown=lambda: not cluster.is_standalone
+    )
     bases = {False: tr("As in the past"), True: tr("A rate that I enter")}
     is_entered = choice("growth basis", tr("&Growth"), question.growth_percent is not None, bases)
     first_percent = _FIRST_PERCENT if question.growth_percent is None else round(question.growth_percent)
@@ -160,11 +162,13 @@ def _in_words(cluster: Cluster, question: CapacityQuestion) -> Brief:
     if question.growth_percent is not None:
         template = "The dates assume that all use grows by {percent} % a year."
         growth = tr(template, percent=f"{question.growth_percent:g}")
-    lines = (
+    lines: tuple[str, ...] = (
         tr("Enough is kept free for all VMs to run {failure}.", failure=question.spare_for.phrase),
         growth,
         tr("hvgui proposes the smallest option of each kind that lasts {time}.", time=time),
     )
+    if cluster.is_standalone:
+        lines = (growth,)
     sentence = tr("How many more VMs {kind} fit, and does the cluster last {time}?", kind=kind, time=time)
     return Brief(sentence, Rating.IN_PROGRESS, tuple(Remark(Rating.IN_PROGRESS, line) for line in lines))
 

@@ -38,6 +38,7 @@ class OptionsPanel(Panel):
     def __init__(self, answers: CapacityAnswers, parent: QWidget) -> None:
         super().__init__(parent)
         self._answers = answers
+        self._has_options = True
         self.wish: OptionWish | None = None
         """That of the selected row."""
         self._order: list[OptionWish | None] = []
@@ -87,6 +88,12 @@ class OptionsPanel(Panel):
         self.save.setAccessibleDescription(self.save.toolTip())
         self._show_progress()
 
+    def leave_out_options(self) -> None:
+        """Keep only the link to the report. The options change a cluster's nodes, so a standalone host has none."""
+        self._has_options = False
+        self.table.hide()
+        self.add.hide()
+
     def fit_into(self, height: int) -> None:
         """Show as many whole rows as fit into this height."""
         table = self.table
@@ -107,7 +114,7 @@ class OptionsPanel(Panel):
             return self._answers.stopped
         if self._answers.is_outdated:
             return tr("Calculating...")
-        return tr("Trying the options on copies of the lab...")
+        return tr("Trying the options on copies of the lab...") if self._has_options else ""
 
     def _fill(self, why_unchangeable: str) -> None:
         answers = self._answers

@@ -95,6 +95,8 @@ class CapacityPage(QWidget):
         self.chart_panel = ChartPanel(sheet)
         yield
         self.options = OptionsPanel(self.answers, sheet)
+        if self._bridge.cluster.is_standalone:
+            self.options.leave_out_options()
         yield
         parts = (self.banner, (self.chart_panel, 1), self.options)
         sheet.setLayout(vbox(*parts, margins=(_EDGE, 0, _EDGE, _BOTTOM), spacing=_GAP))

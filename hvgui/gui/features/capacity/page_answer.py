@@ -176,8 +176,10 @@ def _room_detail(report: CapacityReport) -> Detail:
     room = report.room
     lines = list(sentences_of(report.room_sentence))
     if room is not None and room.is_known:
-        in_all = tr("Without keeping room for a failure, {count} would fit.", count=room.number_text(room.in_all))
-        lines += [*sentences_of(room.why), marked(in_all, room.is_assumed)]
+        lines += sentences_of(room.why)
+        if report.verdict is not None:  # A standalone host keeps no room for a failure.
+            in_all = tr("Without keeping room for a failure, {count} would fit.", count=room.number_text(room.in_all))
+            lines.append(marked(in_all, room.is_assumed))
     elif room is not None:
         lines += room.obstacles
     return Detail(tr("Room for more VMs"), tuple(dict.fromkeys(lines)))

@@ -16,6 +16,7 @@ NODE_COMMANDS = (
         request=lambda _, ref: ForceQuorum(node=ref.node),
         asks=True,
         explanation="Starts the cluster on this node without quorum.",
+        needs_cluster=True,
     ),
     Command(
         "node.clear-quarantine",
@@ -26,5 +27,6 @@ NODE_COMMANDS = (
         request=lambda _, ref: ClearQuarantine(node=ref.node),
         needs=lambda release: release.failures.isolates,
         explanation="Lets a quarantined node rejoin the cluster immediately.",
+        needs_cluster=True,
     ),
 )

@@ -59,6 +59,7 @@ COMMANDS = (
         reason=no_lab,
         changes=True,
         explanation="Shows what a failure would do to each VM, and then lets it happen in the lab.",
+        needs_cluster=True,
     ),
     Command(
         "failure.restore",
@@ -69,6 +70,7 @@ COMMANDS = (
         run=_restore,
         reason=_nothing_to_restore,
         explanation="Ends the failures of the selected object and its parts.",
+        needs_cluster=True,
     ),
     Command(
         "cluster.chaos-stop",
@@ -79,5 +81,6 @@ COMMANDS = (
         reason=why_not(StopChaos()),
         changes=True,
         explanation="Stops new failures. Existing ones are still repaired.",
+        needs_cluster=True,
     ),
 )

@@ -23,6 +23,9 @@ _TOOLTIPS = {
     "drive": "Shows the storage pool.",
     "patch-night": "Opens Plan maintenance.",
     "growth": "Shows the Capacity tab.",
+    "memory": "Shows what uses the host's memory.",
+    "drives": "Shows the drives.",
+    "restart": "Lists the virtual machines.",
 }
 _GAP = 7
 

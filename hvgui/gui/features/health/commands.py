@@ -62,7 +62,7 @@ COMMANDS = (
         CLUSTER_MENU,
         icon="heartbeat",
         run=_show_health,
-        pages=(CommandPage("votes", "Votes", ("Show quorum",)),),
+        pages=(CommandPage("votes", "Votes", ("Show quorum",), needs_cluster=True),),
         reason=no_lab,
         changes=False,
         explanation="Shows what would happen to the cluster, and what to fix first.",
@@ -81,6 +81,7 @@ COMMANDS = (
         reason=no_lab,
         changes=False,
         explanation="Shows what happens to each VM if a node fails, if it's drained, or if the load rises.",
+        needs_cluster=True,
     ),
     Command(
         "cluster.validate",
@@ -90,5 +91,6 @@ COMMANDS = (
         run=_validate,
         reason=no_lab,
         explanation="Tests nodes, networks, storage and the cluster configuration, and creates a report.",
+        needs_cluster=True,
     ),
 )

@@ -79,6 +79,8 @@ class HealthPage(QWidget):
         self.part = HealthPart.FINDINGS
         self.frame = PartFrame(self)
         self.switch = self.frame.switch
+        if cluster_view.cluster.is_standalone:
+            self.switch.leave_out_parts_of_cluster()
         findings = QWidget(self.frame)
         self.cards = CardRow(findings)
         self.list = FixFirstPanel(self._monitor, self.fixes, findings)
@@ -193,6 +195,8 @@ class HealthPage(QWidget):
             self.show_part(part)
 
     def _mark_parts(self) -> None:
+        if self._bridge.cluster.is_standalone:
+            return
         count = count_votes(self._bridge.cluster, self._cluster_view.quorum_status)
         self.switch.show_tone(HealthPart.VOTES, count.tone, count.sentence)
 
@@ -285,8 +289,12 @@ class HealthPage(QWidget):
     def _follow_card(self, card: HealthCard) -> None:
         if card.key == "drive":
             self._context.window.reveal(Ref(Kind.POOL, self._bridge.cluster.pool.san))
-        elif card.key == "storage":
+        elif card.key in ("storage", "drives"):
             self._context.window.reveal(Ref(Kind.STORAGE))
+        elif card.key == "memory":
+            self._context.window.show_tab(Ref(Kind.CLUSTER), "overview")
+        elif card.key == "restart":
+            self._context.window.reveal(Ref(Kind.SERVICES))
         elif card.key not in ("node", "site"):
             self.command_wanted.emit(_COMMANDS_OF_CARDS[card.key])
         else:

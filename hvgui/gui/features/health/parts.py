@@ -24,6 +24,11 @@ class HealthPart(enum.Enum):
     VOTES = "Votes"
     VALIDATION = "Validate"
 
+    @property
+    def needs_cluster(self) -> bool:
+        """Whether a standalone host goes without it."""
+        return self is not HealthPart.FINDINGS
+
 
 class PartSwitch(QWidget):
     """The buttons that switch between the parts. A button has an icon while its part has trouble to show."""
@@ -45,6 +50,11 @@ class PartSwitch(QWidget):
         self._group.idClicked.connect(self._on_click)
         self.setLayout(hbox(*self.buttons.values(), margins=0, spacing=4))
         self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
+
+    def leave_out_parts_of_cluster(self) -> None:
+        """Offer only what a standalone host has."""
+        for part, button in self.buttons.items():
+            button.setHidden(part.needs_cluster)
 
     def show_tone(self, part: HealthPart, tone: Tone, sentence: str) -> None:
         """Mark a part whose answer is a warning or worse, and give its button the answer as a tooltip."""

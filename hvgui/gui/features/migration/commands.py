@@ -86,6 +86,7 @@ COMMANDS = (
         run=partial(_ask, TaskKind.QUICK_MIGRATION),
         objections=partial(_to_any_node, QuickMigrate),
         explanation="Saves the VM, moves it to another node, and restores it there.",
+        needs_cluster=True,
     ),
     Command(
         "vm.move",
@@ -96,5 +97,6 @@ COMMANDS = (
         run=partial(_ask, TaskKind.MOVE),
         objections=partial(_to_any_node, MoveVm),
         explanation="Takes the VM offline and brings it online on another node.",
+        needs_cluster=True,
     ),
 )

@@ -84,7 +84,7 @@ def _source_field() -> Field[ReadBy]:
         ReadBy.POWERSHELL if has_powershell else ReadBy.FILE,
         (
             Choice(ReadBy.POWERSHELL, tr("Read from this computer"), tr("Uses your Windows account"), lacking),
-            Choice(ReadBy.FILE, tr("Open a file from the collector"), tr("Run the collector on a node first")),
+            Choice(ReadBy.FILE, tr("Open a file from the collector"), tr("Run the collector on a node or host first")),
         ),
     )
 
@@ -98,16 +98,17 @@ class ReadClusterPage(FilePage):
     form_width = 470
     opening_size = QSize(1000, 600)
 
-    def __init__(self, lab: ClusterRecord | None = None, lab_path: Path | None = None) -> None:
+    def __init__(self, lab: ClusterRecord | None = None, lab_path: Path | None = None, name: str = "") -> None:
+        """`name`: the cluster or host to propose without a lab."""
         self._lab = lab
         self._lab_path = lab_path
         self._reading = ClusterReading(Path())
         self.source = _source_field()
         self.cluster = text(
             "cluster",
-            tr("&Cluster"),
-            lab.name if lab is not None else "",
-            example=tr("Name of the cluster or of one of its nodes"),
+            tr("&Cluster or host"),
+            lab.name if lab is not None else name,
+            example=tr("Its name, or localhost for this computer"),
             most=255,
         )
         self.sample = number(
@@ -117,7 +118,7 @@ class ReadClusterPage(FilePage):
             (0, LONGEST_SAMPLE_SECONDS),
             step=10,
             unit=tr("seconds (0: don't measure)"),
-            tip=tr("If the cluster has no performance history, measure for some minutes at a busy time."),
+            tip=tr("If there is no performance history, measure for some minutes at a busy time."),
         )
         self.history = check_box(
             "read history", tr("Read the &history too"), True, tip=tr("Performance, past migrations and patch nights.")
@@ -139,11 +140,11 @@ class ReadClusterPage(FilePage):
             tip=tr("You can then share the inventory. Don't share the key, which is saved next to it."),
         )
         self._proposed = ""
-        about = tr("hvgui only reads the cluster and doesn't change it.")
+        about = tr("hvgui only reads the cluster or host, and doesn't change it.")
         source_rows = (self.source, self.cluster, self.sample, self.history)
         rows = (*source_rows, self._save_row(), self.file, self.kept, self.replaces)
-        title = tr("Read a cluster") if lab is None else tr("Read {cluster} again", cluster=lab.name)
-        verb = tr("Read cluster") if lab is None else tr("Read and compare")
+        title = tr("Read a cluster or host") if lab is None else tr("Read {cluster} again", cluster=lab.name)
+        verb = tr("Read") if lab is None else tr("Read and compare")
         super().__init__(title, "read cluster", rows, verb=verb, about=about, picture=picture)
         self.own_buttons.append(self.copy_line)
         self.recheck()
@@ -168,13 +169,13 @@ class ReadClusterPage(FilePage):
         return ""
 
     def _listed_steps(self) -> tuple[ListedStep, ...]:
-        last = ListedStep(tr("Open it as a lab"), tr("Nothing that you do there reaches the cluster"))
+        last = ListedStep(tr("Open it as a lab"), tr("Nothing that you do there reaches the real VMs"))
         if self._lab is not None:
             last = ListedStep(tr("Compare it with this lab"), tr("You then decide whether to create a new lab"))
         if not self._is_file():
-            return (ListedStep(tr("Read the cluster"), tr("Windows PowerShell asks each node")), last)
+            return (ListedStep(tr("Read its VMs and storage"), tr("Windows PowerShell asks each computer")), last)
         return (
-            ListedStep(tr("Save the collector"), tr("Copy {script} to a node", script=SCRIPT_NAME)),
+            ListedStep(tr("Save the collector"), tr("Copy {script} to a node or host", script=SCRIPT_NAME)),
             ListedStep(tr("Run it there, in its folder"), tr("Copy PowerShell copies the command line")),
             ListedStep(tr("Select its file"), tr("It writes one inventory file")),
             last,
@@ -251,7 +252,7 @@ class ReadClusterPage(FilePage):
                 raise ValueError(tr("the folder {folder} doesn't exist", folder=target.parent))
         if not self._is_file():
             if not self.cluster.value:
-                raise IncompleteError(tr("enter the name of the cluster"))
+                raise IncompleteError(tr("enter the name of the cluster or host"))
             try:
                 name = checked_name(self.cluster.value)
             except InventoryError as error:
@@ -299,9 +300,9 @@ class ReadClusterPage(FilePage):
         self.was_read.emit(self._reading)
 
 
-def read_cluster_dialog(context: CommandContext) -> Steps:
+def read_cluster_dialog(context: CommandContext, name: str = "") -> Steps:
     """Build the dialog. The cluster that was read becomes a new lab."""
-    page = ReadClusterPage()
+    page = ReadClusterPage(name=name)
     yield page
     dialog = FormDialog(page, context.parent)
 

@@ -38,6 +38,7 @@ CLUSTER_COMMANDS = (
         reason=why_not(ShutDownCluster()),
         changes=True,
         explanation="Stops all VMs and nodes in order, and shows in advance how long that will take.",
+        needs_cluster=True,
     ),
     Command(
         "cluster.start",
@@ -48,6 +49,7 @@ CLUSTER_COMMANDS = (
         reason=why_not(StartCluster()),
         changes=True,
         explanation="Powers on all nodes and starts their Cluster service.",
+        needs_cluster=True,
     ),
 )
 
@@ -133,6 +135,7 @@ SERVICE_COMMANDS = (
         "player-pause",
         request=partial(_node, PauseNode),
         explanation="The node keeps its VMs, but can't host additional VMs.",
+        needs_cluster=True,
     ),
     Command(
         "node.drain",
@@ -144,6 +147,7 @@ SERVICE_COMMANDS = (
         objections=partial(_refusal, DrainNode),
         naming=drain_title,
         explanation="Pauses the node, and moves its VMs to other nodes.",
+        needs_cluster=True,
     ),
     with_real_step(
         Command(
@@ -154,6 +158,7 @@ SERVICE_COMMANDS = (
             "player-play",
             request=partial(_node, ResumeNode),
             explanation="The node can host VMs again. Its drained VMs only return if you fail roles back.",
+            needs_cluster=True,
         )
     ),
     Command(
@@ -166,6 +171,7 @@ SERVICE_COMMANDS = (
         reason=_nothing_to_fail_back,
         objections=partial(_refusal, ResumeNode),
         explanation="Resumes the node, and moves its drained VMs back.",
+        needs_cluster=True,
     ),
     Command(
         "node.stop-service",
@@ -176,6 +182,7 @@ SERVICE_COMMANDS = (
         run=_opens_drain("stop-cluster-service"),
         objections=partial(_refusal, StopClusterService),
         explanation="Moves the VMs of the node to other nodes first.",
+        needs_cluster=True,
     ),
     Command(
         "node.start-service",
@@ -184,6 +191,7 @@ SERVICE_COMMANDS = (
         NODE,
         "player-play",
         request=partial(_node, StartClusterService),
+        needs_cluster=True,
     ),
 )
 
@@ -197,6 +205,7 @@ SERVER_COMMANDS = (
         request=partial(_node, EvictNode),
         asks=True,
         explanation="Removes the node from the cluster permanently.",
+        needs_cluster=True,
     ),
     Command(
         "node.add",
@@ -207,6 +216,7 @@ SERVER_COMMANDS = (
         run=opens("features.nodes.add_node_dialog:add_node", place=OpenMode.BESIDE),
         objections=partial(_refusal, AddNode),
         explanation="Adds this server to the cluster.",
+        needs_cluster=True,
     ),
     Command(
         "node.remove",
@@ -217,6 +227,7 @@ SERVER_COMMANDS = (
         request=partial(_node, RemoveServer),
         asks=True,
         explanation="Removes a server that isn't in the cluster.",
+        needs_cluster=True,
     ),
     Command(
         "node.shut-down",
@@ -227,6 +238,7 @@ SERVER_COMMANDS = (
         run=_opens_drain("shut-down-node"),
         objections=partial(_refusal, ShutDownNode),
         explanation="Moves the VMs of the node to other nodes, and shuts Windows down.",
+        needs_cluster=True,
     ),
     Command("node.power-on", "Power on", NODE_MENU, NODE, "power", request=partial(_node, PowerOnNode)),
 )
@@ -257,6 +269,7 @@ MAINTENANCE_COMMANDS = (
         reason=no_lab,
         changes=True,
         explanation="Forecasts a night of updates or a rolling upgrade: whether it fits, and which VMs notice.",
+        needs_cluster=True,
     ),
     Command(
         "cluster.maintenance-result",
@@ -268,6 +281,7 @@ MAINTENANCE_COMMANDS = (
         changes=False,
         explanation="Shows the steps and VMs of each node in the present or last maintenance.",
         followed=False,
+        needs_cluster=True,
     ),
     Command(
         "cluster.functional-level",
@@ -279,6 +293,7 @@ MAINTENANCE_COMMANDS = (
         reason=why_not(UpdateFunctionalLevel()),
         changes=True,
         explanation="Completes a rolling upgrade. This can't be undone.",
+        needs_cluster=True,
     ),
     Command(
         "cluster.maintenance-cancel",
@@ -290,5 +305,6 @@ MAINTENANCE_COMMANDS = (
         changes=True,
         explanation="Resumes the current node. The remaining nodes aren't changed.",
         followed=False,
+        needs_cluster=True,
     ),
 )

@@ -202,7 +202,7 @@ def assess(
     """Return the verdicts, the most serious first. Any thread may call it with a copy."""
     verdicts = FailureVerdicts(cluster)
     of_nodes = []
-    for verdict in verdicts.of_each(Failure((node,)) for node in verdicts.up):
+    for verdict in verdicts.of_each(Failure((node,)) for node in verdicts.up if not cluster.is_standalone):
         of_nodes.append(verdict)
         give_way()
     result = assessment.assess(cluster, cpu_shares_of(cluster, sample), verdicts=verdicts, of_nodes=of_nodes)

@@ -113,6 +113,7 @@ COMMANDS = (
         reason=_why_not_enable,
         not_applicable=_always_enabled,
         explanation="Lets all nodes read and write the same LUNs at the same time.",
+        needs_cluster=True,
     ),
     Command(
         "csv.add",
@@ -123,6 +124,7 @@ COMMANDS = (
         run=opens("features.storage.dialogs:add_storage"),
         reason=_why_not_add,
         explanation="Adds a Cluster Shared Volume, on available storage or on a new LUN.",
+        needs_cluster=True,
     ),
     Command(
         "volume.extend",
@@ -133,6 +135,7 @@ COMMANDS = (
         run=opens("features.storage.extend_dialog:extend", _one_to_extend, place=OpenMode.BESIDE),
         reason=lambda context: "" if _one_to_extend(context) else tr("Select one volume or LUN."),
         explanation="Makes a volume or a LUN larger while it's in use.",
+        needs_cluster=True,
     ),
     Command(
         "volume.move-off",
@@ -153,6 +156,7 @@ COMMANDS = (
         "x",
         request=partial(_volume, RemoveSharedVolume),
         asks=True,
+        needs_cluster=True,
     ),
     Command(
         "lun.add-share",
@@ -163,6 +167,7 @@ COMMANDS = (
         request=partial(_lun, AddFileShare),
         needs=lambda release: release.failures.file_shares,
         explanation="The share is on a Scale-Out File Server. VMs on it keep running when their node is isolated.",
+        needs_cluster=True,
     ),
     Command(
         "lun.create",
@@ -174,6 +179,7 @@ COMMANDS = (
         reason=_no_san,
         changes=True,
         explanation="Creates a LUN on a SAN, and presents it to all nodes.",
+        needs_cluster=True,
     ),
     Command("file.delete", "Delete this file", STORAGE_MENU, FILE, "trash", request=_file, asks=True),
 )

@@ -78,6 +78,7 @@ COMMANDS = (
         choices=calls("widgets.rating_texts:start_choices"),
         reason=_no_start,
         explanation="Starts the virtual machine on a node that you select. Nodes are rated by suitability.",
+        needs_cluster=True,
     ),
     with_real_step(
         Command("vm.shut-down", "Shut down", VM_MENU, VM, "power", "Ctrl+E", partial(_vm_request, ShutDownVm))

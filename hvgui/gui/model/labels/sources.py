@@ -125,6 +125,12 @@ _Rows = tuple[tuple[str, str], ...]
 _tables: WeakKeyDictionary[object, tuple[object, _Rows]] = WeakKeyDictionary()
 
 
+def _matters(cluster: Cluster, what: Input) -> bool:
+    """Return whether any answer rests on an input. Some only decide how VMs move between nodes."""
+    is_for_moves = what in (Input.MIGRATION_SPEED, Input.MEMORY_WRITES, Input.PROCESSOR_FEATURES, Input.LINK_SPEED)
+    return not (is_for_moves and cluster.is_standalone)
+
+
 def source_rows(cluster: Cluster, owner: object) -> _Rows:
     """Return what a cluster rests on, as properties. They are kept for `owner` until an input changes."""
     if not cluster.sources.is_recorded:
@@ -144,6 +150,8 @@ def source_rows(cluster: Cluster, owner: object) -> _Rows:
     if owner not in _tables or _tables[owner][0] != inputs:
         rows = []
         for what, groups in source_table(cluster.record()).items():
+            if not _matters(cluster, what):
+                continue
             marks = tuple(_mark_of_group(cluster, what, group) for group in groups)
             text = ", ".join(mark.text for mark in marks)
             accuracy = accuracy_line(cluster) if what is Input.MIGRATION_SPEED else ""
@@ -157,7 +165,8 @@ def source_marks(cluster: Cluster) -> Iterator[tuple[SourceMark, ...]]:
     if cluster.sources.is_recorded:
         record = cluster.record()
         for what in Input:
-            yield tuple(_mark_of_group(cluster, what, group) for group in source_groups(record, what))
+            if _matters(cluster, what):
+                yield tuple(_mark_of_group(cluster, what, group) for group in source_groups(record, what))
 
 
 def with_guesses(brief: Brief, cluster: Cluster) -> Brief:
@@ -180,7 +189,7 @@ def _guessed_inputs(cluster: Cluster) -> list[str]:
     return [
         f"{tr(what.title)}: {', '.join(group.text for group in groups)}."
         for what, groups in source_table(cluster.record()).items()
-        if any(group.source.is_guess for group in groups)
+        if _matters(cluster, what) and any(group.source.is_guess for group in groups)
     ]
 
 

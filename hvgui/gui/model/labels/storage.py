@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.storage import Lun, LunUse, NodeDrive, San, VirtualDisk, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -157,3 +157,10 @@ _USES = {
     LunUse.SHARED_VOLUME: "Cluster Shared Volume",
     LunUse.WITNESS: "Disk witness in quorum",
 }
+
+
+def free_space_text(drive: NodeDrive) -> str:
+    """Return the free space of a node's drive, or that it wasn't read."""
+    if drive.free_bytes is None:
+        return tr("Not read")
+    return tr("{size} free", size=format_bytes(drive.free_bytes))

@@ -193,7 +193,8 @@ def ref_name(cluster: Cluster, ref: Ref) -> str:
     if ref.kind is Kind.CLUSTER:
         return cluster.name
     if ref.kind in BRANCHES:
-        return tr(BRANCHES[ref.kind])
+        are_drives = ref.kind is Kind.STORAGE and cluster.is_standalone
+        return tr("Drives" if are_drives else BRANCHES[ref.kind])
     if ref.kind is Kind.PLACE:
         place = place_at(cluster, ref)
         return "" if place is None else place.name

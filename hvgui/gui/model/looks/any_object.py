@@ -11,9 +11,17 @@ from hvgui.gui.model.labels.network import switch_of
 from hvgui.gui.model.looks.look import Look
 from hvgui.gui.model.looks.networks import link_look, network_look, switch_look
 from hvgui.gui.model.looks.nodes import node_look
-from hvgui.gui.model.looks.storage import disk_look, drive_look, lun_look, pool_look, san_look, volume_look
+from hvgui.gui.model.looks.storage import (
+    disk_look,
+    drive_look,
+    local_drive_look,
+    lun_look,
+    pool_look,
+    san_look,
+    volume_look,
+)
 from hvgui.gui.model.looks.vms import running_look, simply_runs, vm_look
-from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.objects import Kind, Ref, local_drive_at
 
 _LOOK_OF_KIND: dict[Kind, Callable[[Cluster, Ref], Look]] = {
     Kind.VM: lambda cluster, ref: vm_look(cluster, cluster.vms[ref.vm]),
@@ -23,6 +31,7 @@ _LOOK_OF_KIND: dict[Kind, Callable[[Cluster, Ref], Look]] = {
     Kind.SAN: lambda cluster, ref: san_look(cluster.sans[SanId(ref.number)]),
     Kind.POOL: lambda cluster, _: pool_look(cluster),
     Kind.DRIVE: lambda cluster, ref: drive_look(cluster, ref.drive),
+    Kind.LOCAL_DRIVE: lambda cluster, ref: local_drive_look(local_drive_at(cluster, ref)),
     Kind.DISK: lambda cluster, ref: disk_look(cluster, *ref.disk),
     Kind.NETWORK: lambda cluster, ref: network_look(cluster, cluster.networks[ref.network]),
     Kind.LINK: lambda cluster, ref: link_look(cluster, cluster.links[ref.link]),

@@ -7,13 +7,14 @@ from functools import partial
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.cluster.records.storage import Lun, LunUse, San, Slot, Volume, VolumeState
+from hvgui.cluster.records.storage import Lun, LunUse, NodeDrive, San, Slot, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState, Health
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old, is_volume_state_unread
 from hvgui.cluster.rules.pool_health import health, present_outage
 from hvgui.cluster.rules.storage_access import lun_is_online, volume_state
+from hvgui.cluster.rules.volume_space import rating_of_share
 from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.model.hardware_cache import cached
@@ -183,3 +184,14 @@ def _find_drive_looks(cluster: Cluster) -> dict[DriveKey, Look]:
 def _unless_pool_is_unread(cluster: Cluster, look: Look) -> Look:
     look = look.unless_unanswered(not is_simulated() and is_pool_state_old(cluster))
     return look.unless_assumed(source_of(cluster, Topic.POOL) is Source.FAILED)
+
+
+def local_drive_look(drive: NodeDrive) -> Look:
+    """Return how full a standalone host's drive is."""
+    look = Look(tr("Online"), Kind.LOCAL_DRIVE.icon, Rating.GOOD, is_quiet=True)
+    if drive.size_bytes is None or drive.free_bytes is None:
+        return look.with_remark(tr("Not read" if drive.free_bytes is None else "Partly read"), Rating.UNKNOWN)
+    rating = rating_of_share(1 - drive.free_bytes / max(1, drive.size_bytes))
+    if rating is Rating.GOOD:
+        return look
+    return look.with_remark(tr("Full" if rating is Rating.BAD else "Nearly full"), rating)

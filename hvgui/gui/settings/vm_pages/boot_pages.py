@@ -120,7 +120,7 @@ class DvdPage(VmPage):
         return vm.dvd.file_name if vm.dvd is not None else tr("Empty")
 
     def build(self) -> None:
-        example = "C:\\ClusterStorage\\Volume1\\setup.iso"
+        example = tr("C:\\ClusterStorage\\Volume1\\setup.iso")
         self.path = self.setting(
             text("dvd image", tr("&Image file"), "", example=example, most=LONGEST_PATH, codes=("path",)),
             tr("DVD drive"),
@@ -128,7 +128,7 @@ class DvdPage(VmPage):
         )
         self.path.field.control.setMinimumWidth(_PATH_WIDTH)
         self.now(self.path, Explanation(tr("Clear this field to eject the disc.")))
-        if self.subject.is_one:
+        if self.subject.is_one and not self.cluster.is_standalone:
             self.card(tr("Effect on migration"), Explanation(self._where_it_can_run, name="dvd reach", role=""))
 
     def _where_it_can_run(self) -> str:

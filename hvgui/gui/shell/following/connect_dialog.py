@@ -35,7 +35,7 @@ from hvgui.real_cluster.checking.report import ConnectionReport, OnProgress
 
 _STEPS = (
     ("Connect", "With Windows PowerShell and your Windows account"),
-    ("Read the cluster", "Its nodes, VMs, storage and networks"),
+    ("Read it", "Its servers, VMs, storage and networks"),
     ("Follow it", "States and loads every few seconds, recorded on this computer"),
 )
 
@@ -51,19 +51,19 @@ class ConnectPage(AnswerPage):
         steps.show_steps(tuple(ListedStep(tr(title), tr(explanation)) for title, explanation in _STEPS))
         picture = QWidget()
         picture.setLayout(vbox(steps, spring(), margins=0))
-        super().__init__(tr("Connect to a cluster"), "connect", (), picture)
+        super().__init__(tr("Connect to a cluster or host"), "connect", (), picture)
         self._failure = failure
         self._begin = begin
         self._has_powershell = find_powershell() is not None
         self.next_text = tr("Try again") if failure else tr("Connect")
         self.cancel_text = tr("Cancel")
         preview = tr("This hasn't run on real servers yet. If it fails, please send the anonymized check.")
-        self.name = with_name(QComboBox(self, editable=True), "cluster", tr("Cluster"))
+        self.name = with_name(QComboBox(self, editable=True), "cluster", tr("Cluster or host"))
         self.name.setInsertPolicy(QComboBox.InsertPolicy.NoInsert)
         self.name.addItems(recent_clusters())
         self.name.setEditText(cluster or self.name.currentText())
         if (line := self.name.lineEdit()) is not None:
-            line.setPlaceholderText(tr("Name of the cluster or of one of its nodes"))
+            line.setPlaceholderText(tr("Its name, or localhost for this computer"))
             line.selectAll()
         self.name.editTextChanged.connect(self.changed)
         self.practice = link_button(tr("Try the practice cluster instead"), "practice", self._practice)
@@ -73,7 +73,7 @@ class ConnectPage(AnswerPage):
         self.check = push_button(tr("Chec&k the connection"), "check connection", self._open_check, self)
         self.changed.connect(self._update_check)
         self._update_check()
-        self.form.addRow(tr("&Cluster"), self.name)
+        self.form.addRow(tr("&Cluster or host"), self.name)
         for index, button in enumerate((self.check, self.practice, self.check_practice), start=1):
             add_layout(self.column, hbox(button, spring()), index=index)
         tag = (Label(tr("Preview"), self, role="new"), 0, Qt.AlignmentFlag.AlignTop)
@@ -97,7 +97,7 @@ class ConnectPage(AnswerPage):
 
     def _update_check(self) -> None:
         reason = self.why_not()
-        enable_unless(self.check, reason, tr("Sends each query once, and lists what each node answers."))
+        enable_unless(self.check, reason, tr("Sends each query once, and lists what each computer answers."))
         is_untouched = self._has_powershell and not self.name.currentText()
         if reason:
             self.answer.show_sentence(reason, Rating.IN_PROGRESS if is_untouched else Rating.BAD)

@@ -126,7 +126,7 @@ TOPIC_OF_KIND = {
     **dict.fromkeys((Kind.VM, Kind.SERVICES), _VMS),
     **dict.fromkeys((Kind.NODE, Kind.NODES), _NODES),
     **dict.fromkeys((Kind.STORAGE, Kind.VOLUMES, Kind.VOLUME, Kind.SAN, Kind.LUN), _STORAGE),
-    **dict.fromkeys((Kind.DISK, Kind.FILE), "disks"),
+    **dict.fromkeys((Kind.DISK, Kind.FILE, Kind.LOCAL_DRIVE), "disks"),
     **dict.fromkeys((Kind.NETWORKS, Kind.NETWORK, Kind.LINK, Kind.SWITCHES, Kind.SWITCH), _NETWORKS),
 }
 """Topics for tabs that belong to no feature, by the kind of object shown."""

@@ -36,6 +36,7 @@ from hvgui.gui.shell.menus.menu_layout import (
     LayoutEntry,
     PageEntry,
     Submenu,
+    as_shown,
 )
 from hvgui.gui.shell.menus.obvious_reasons import is_reason_obvious
 from hvgui.gui.style.accessibility import CommandMenu
@@ -155,7 +156,7 @@ class LaidOutMenu(CommandMenu):
             submenu.deleteLater()
         self.clear()
         self._registry.refresh()
-        self._fill(self, self._layout)
+        self._fill(self, as_shown(self._layout, self._registry.context))
 
     def _fill(self, menu: QMenu, layout: Layout) -> None:
         reasons: dict[QAction, str] = {}
@@ -188,7 +189,7 @@ class LaidOutMenu(CommandMenu):
         context = self._registry.context
         command = BY_ID[entry.command]
         page = next(page for page in command.pages if page.id == entry.page)
-        if not context.has_lab or page.why_missing(context.cluster):
+        if not context.has_lab or missing_feature_reason(command, context) or page.why_missing(context.cluster):
             return []
         if entry.suits_selection is not None and not entry.suits_selection(context):
             return []

@@ -15,7 +15,7 @@ from PySide6.QtWidgets import QFrame, QLineEdit, QListView, QWidget
 
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.commands.availability import missing_feature_reason, verdict
-from hvgui.gui.commands.command import Command, CommandPage, MenuEntry, chosen
+from hvgui.gui.commands.command import Command, CommandPage, MenuEntry, chosen, is_left_out
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.scheduling import Slices
@@ -245,6 +245,8 @@ def _listed(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[E
 def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
     """Return the entry of a command and those of its pages, or those of its choices."""
     context = registry.context
+    if is_left_out(command, context):
+        return ()
     availability = registry.checker.verdict(command)
     name = command.named(context).rstrip(".")
     title = f"{without_mnemonic(tr(command.menu))}: {name}"
@@ -258,7 +260,8 @@ def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
     lacks_object = not (is_barred or command.is_global or chosen(command, context))
     keys = command.shortcut.partition(";")[0]
     entry = Entry(title, command, None, availability.reason, keys, name, lacks_object, is_missing=is_missing)
-    return (entry, *(_page_entry(entry, page, context) for page in command.pages))
+    pages = (page for page in command.pages if not is_left_out(page, context))
+    return (entry, *(_page_entry(entry, page, context) for page in pages))
 
 
 def _page_entry(entry: Entry, page: CommandPage, context: CommandContext) -> Entry:

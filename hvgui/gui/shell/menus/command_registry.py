@@ -15,10 +15,11 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, import_named, is_assembling, open_in_steps
 from hvgui.gui.commands.planning import CommandPlan, Planning, does_damage, requests_for
 from hvgui.gui.model.labels.consequences import stops_nodes
+from hvgui.gui.model.objects import machine_of
 from hvgui.gui.model.scheduling import Pacing, Slices, soon
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu
-from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
+from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR, MENUS_OF_CLUSTER
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
@@ -138,6 +139,7 @@ class CommandRegistry(QObject):
         self._refresh_soon = soon("refresh commands", self, self.refresh)
         self._has_verdicts = False
         """False until the first refresh, because commands ask the window, which is still being built."""
+        self._menus: dict[str, QMenu] = {}
         self.actions = CommandActions(self._new_action)
         self.checker.changed.connect(self.show_verdicts)
 
@@ -157,6 +159,9 @@ class CommandRegistry(QObject):
         """Use the terms of the open lab's platform in all titles."""
         for action in self.actions.created():
             action.rename()
+        for title, menu in self._menus.items():
+            menu.setTitle(tr(title))
+            menu.menuAction().setVisible(not (title in MENUS_OF_CLUSTER and self.context.is_standalone))
 
     def refresh(self) -> None:
         """Check the availability of all commands again."""
@@ -197,6 +202,7 @@ class CommandRegistry(QObject):
             menu.addAction(tr(title)).setEnabled(False)
             menu.aboutToShow.connect(menu.fill)
             bar.addMenu(menu)
+            self._menus[title] = menu
 
     def context_menu(self, parent: QWidget) -> QMenu | None:
         """Return the menu for the first selected object that has one, or None. It deletes itself when closed."""
@@ -212,7 +218,8 @@ class CommandRegistry(QObject):
     def open_settings(self) -> None:
         """Open the Settings of the selection, if its kind has any. Only the command for VMs has the shortcut."""
         for ref in self.context.refs[:1]:
-            action = self.actions.get(f"{ref.kind.name.lower()}.settings")
+            kind = machine_of(self.context.cluster, ref).kind if self.context.has_lab else ref.kind
+            action = self.actions.get(f"{kind.name.lower()}.settings")
             if action is not None:
                 self.give(action.command)
 

@@ -128,6 +128,12 @@ _CLUSTER: Layout = (
     ),
     *(LINE, "cluster.settings"),
 )
+_HOST: Layout = (
+    *(*_NEW_VMS, "new-vm.from-template", "switch.new", LINE),
+    *("cluster.health", "cluster.capacity"),
+    _submenu("Reports", "file-plus", "cluster.status-report", "cluster.incident-report"),
+    *(LINE, "cluster.add-node", LINE, "node.settings"),
+)
 _PLACE = (*_FAILURE, "cluster.what-if")
 _LUN = ("csv.add", "lun.add-share", "volume.extend", LINE, *_FAILURE, LINE, "lun.settings")
 _SAN = (*_FAILURE, LINE, "san.settings")
@@ -159,6 +165,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
         *("cluster.what-if", "cluster.maintenance", LINE, *_FAILURE, LINE, "pool.settings"),
     ),
     Kind.DRIVE: _DRIVE,
+    Kind.LOCAL_DRIVE: (*_NEW_VMS, *_EXPORT),
     Kind.SAN: ("lun.create", LINE, *_SAN),
     Kind.LUN: _LUN,
     Kind.FILE: ("file.delete",),
@@ -222,3 +229,14 @@ MENU_BAR: dict[str, Layout] = {
     command.HELP_MENU: ("help.guide", "help.tour", "help.shortcuts", LINE, "file.recover", "help.report", "help.about"),
 }
 """From left to right."""
+MENUS_OF_CLUSTER = frozenset({command.NODE_MENU, command.STORAGE_MENU})
+"""The menus of the menu bar that a standalone host goes without."""
+
+
+def as_shown(layout: Layout, context: CommandContext) -> Layout:
+    """Return a menu for what is open. A standalone host has one menu in place of those of a cluster and its nodes."""
+    if not context.is_standalone:
+        return layout
+    if layout == CONTEXT_MENUS[Kind.STORAGE]:
+        return CONTEXT_MENUS[Kind.LOCAL_DRIVE]
+    return _HOST if layout in (_CLUSTER, _NODE) else layout

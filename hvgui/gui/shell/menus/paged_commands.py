@@ -60,5 +60,6 @@ COMMANDS = (
         pages=COMPARISONS,
         reason=no_lab,
         explanation="Shows alternatives side by side, such as live and quick migration. The lab isn't changed.",
+        needs_cluster=True,
     ),
 )

@@ -98,6 +98,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _button("volume.move-off", "Move VMs off"),
         _button("volume.settings", "Settings", goes_last=True),
     ),
+    Kind.LOCAL_DRIVE: (_EXPORT_LIST,),
     Kind.NETWORKS: (_FAIL_OR_RESTORE,),
     Kind.NETWORK: (
         _FAIL_OR_RESTORE,
@@ -138,20 +139,40 @@ _FOLLOWED = {
     ),
 }
 """The buttons on a followed cluster. Other objects keep those of theirs that apply to it."""
+_OF_HOST = {
+    Kind.CLUSTER: (
+        _button("file.read-again", "Read again", goes_last=True),
+        _button("file.import-vm", "Import"),
+        _button("node.settings", "Settings", goes_last=True),
+    ),
+    Kind.VM: (
+        _either(("vm.shut-down", "Shut down"), ("vm.start", "Start")),
+        _button("vm.add-disk", "Add disk"),
+        _button("vm.memory", "Dynamic Memory"),
+        _button("vm.settings", "Settings", goes_last=True),
+    ),
+}
+"""The buttons that differ on a standalone host, in a lab and followed."""
 
 
 def buttons_of(cluster_view: ClusterView, kind: Kind, *, are_several_vms: bool = False) -> tuple[HeaderButton, ...]:
     """Return the buttons for an object of a lab or of a followed cluster."""
-    buttons = SEVERAL_VMS if are_several_vms else _buttons_in_lab(cluster_view, kind)
-    if cluster_view.bridge.following is None:
-        return buttons
-    if not are_several_vms:
-        buttons = _FOLLOWED.get(kind, buttons)
-    offered = (button for button in buttons if not BY_ID[button.commands[0]].why_withheld(cluster_view.bridge))
-    return (_REHEARSE, *offered)
+    bridge = cluster_view.bridge
+    buttons = SEVERAL_VMS if are_several_vms else _buttons_of_one(cluster_view, kind)
+    offered = [] if bridge.following is None else [_REHEARSE]
+    for button in buttons:
+        command = BY_ID[button.commands[0]]
+        lacks_cluster = command.needs_cluster and cluster_view.cluster.is_standalone
+        if not lacks_cluster and not command.why_withheld(bridge):
+            offered.append(button)
+    return tuple(offered)
 
 
-def _buttons_in_lab(cluster_view: ClusterView, kind: Kind) -> tuple[HeaderButton, ...]:
+def _buttons_of_one(cluster_view: ClusterView, kind: Kind) -> tuple[HeaderButton, ...]:
+    if cluster_view.cluster.is_standalone and kind in _OF_HOST:
+        return _OF_HOST[kind]
+    if cluster_view.bridge.following is not None and kind in _FOLLOWED:
+        return _FOLLOWED[kind]
     if kind is Kind.CLUSTER and cluster_view.cluster.readings.by_date:
         return _READ_CLUSTER
     if kind in _WITH_POOL and cluster_view.cluster.pool.exists:

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.opens import import_named
-from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.details.object_tabs import PAGES, PAGES_OF_HOST
 from hvgui.gui.details.status import SHOW_DRAIN, SHOW_FINDING, SHOW_OBJECT, StatusAction
 from hvgui.gui.features.balancing.tips_badge import TipsBadge
 from hvgui.gui.features.history.event_log import EventArea
@@ -19,7 +19,7 @@ from hvgui.gui.features.history.task_list import TaskModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.jobs.finding import latest_drain
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
-from hvgui.gui.model.objects import Kind, Ref, existing_refs, exists, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, existing_refs, exists, in_tree, vm_ref
 from hvgui.gui.shell.panes.activity_pane import ActivityPane, UnseenEvents
 from hvgui.gui.shell.panes.object_pane import ObjectPage
 from hvgui.gui.shell.panes.tree_pane import TreePane
@@ -145,6 +145,7 @@ class LabPanes(QObject):
             if task is None:
                 return
             ref = vm_ref(task.vm)
+        ref = in_tree(self.cluster_view.cluster, ref)
         if ref.kind is not Kind.DRIVE and exists(self.cluster_view.cluster, ref):
             if not self.model.index_of_ref(ref).isValid():
                 self.inventory.line.clear()
@@ -165,7 +166,7 @@ class LabPanes(QObject):
     def show_tab(self, ref: Ref, tab: str) -> None:
         """Select an object in the tree and open one of its tabs."""
         self.reveal(ref)
-        if self.details.ref == ref:
+        if self.details.ref == in_tree(self.cluster_view.cluster, ref):
             self.details.open_tab(tab)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
@@ -312,7 +313,7 @@ class LabPanes(QObject):
     def _on_tree_selection(self, chosen: tuple[Ref, ...]) -> None:
         refs = self._existing(chosen)
         if refs:
-            has_other_page = refs[0] != self.details.ref and refs[0].kind in PAGES
+            has_other_page = refs[0] != self.details.ref and refs[0].kind in PAGES | PAGES_OF_HOST
             if has_other_page or not self.refs:
                 self.details.show_ref(refs[0])
         if refs and refs != self.refs:

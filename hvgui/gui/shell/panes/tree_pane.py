@@ -178,6 +178,8 @@ class TreePane(QWidget):
         is_same = remembered_text("tree/lab") == self._model.cluster_view.bridge.name
         remembered = [int(key) for key in remembered_list("tree/open") if key.isdecimal() and is_same]
         around = self._place_keys()
+        if self._model.cluster_view.cluster.is_standalone:  # Its drives and switches are few.
+            around = [*_keys((Kind.STORAGE, Kind.SWITCHES))]
         groups = _keys((Kind.NODES, Kind.VOLUMES, Kind.SERVICES))
         wanted = remembered or [*_keys((Kind.CLUSTER,)), *groups, *around]
         self.tree.open_at([key for key in wanted if key not in groups])

@@ -23,8 +23,9 @@ from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.cards.painting import paint_share_bar
 from hvgui.gui.cards.shading import fullness_tone
 from hvgui.gui.model.hardware_cache import cached
+from hvgui.gui.model.labels.storage import free_space_text
 from hvgui.gui.model.looks.any_object import look_of
-from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.objects import Kind, Ref, local_drive_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.tree_model import vms_of_mime
@@ -50,7 +51,7 @@ class StorageRow(NamedTuple):
 def storage_rows(cluster: Cluster, node: Node) -> Iterator[StorageRow]:
     """Yield a node's known drives, the volumes with those of its VMs first, and the LUNs with VMs that it owns."""
     drives = sorted(drives_of(cluster, node.id), key=lambda drive: drive.key)
-    yield from map(_drive_row, drives)
+    yield from (_drive_row(cluster, drive) for drive in drives)
     if not node.is_member:
         return
     used = {disk.volume for vm in cluster.vms_on(node.id) for disk in cluster.vms[vm].disks}
@@ -67,12 +68,14 @@ def _with_space(name: str, used_bytes: int, size_bytes: int) -> StorageRow:
     return StorageRow(name, free, round(used_bytes / max(1, size_bytes), 3))
 
 
-def _drive_row(drive: NodeDrive) -> StorageRow:
-    if drive.free_bytes is None:
-        return StorageRow(drive.name, tr("Not read"))
-    if drive.size_bytes is None:
-        return StorageRow(drive.name, tr("{size} free", size=format_bytes(drive.free_bytes)))
-    return _with_space(drive.name, drive.size_bytes - drive.free_bytes, drive.size_bytes)
+def _drive_row(cluster: Cluster, drive: NodeDrive) -> StorageRow:
+    row = StorageRow(drive.name, free_space_text(drive))
+    if drive.free_bytes is not None and drive.size_bytes is not None:
+        row = _with_space(drive.name, drive.size_bytes - drive.free_bytes, drive.size_bytes)
+    if not cluster.is_standalone:
+        return row
+    ref = local_drive_ref(drive)
+    return row._replace(ref=ref, tone=look_of(cluster, ref).trouble)
 
 
 def _volume_row(cluster: Cluster, volume: Volume) -> StorageRow:

@@ -49,6 +49,7 @@ COMMANDS = (
         not_applicable=why_no_pool,
         changes=True,
         explanation="Creates a Cluster Shared Volume in the pool, with the resiliency that you select.",
+        needs_cluster=True,
     ),
     Command(
         "pool.add-drives",
@@ -59,6 +60,7 @@ COMMANDS = (
         not_applicable=why_no_pool,
         changes=True,
         explanation="Adds capacity drives to the nodes. The pool then moves a share of its data onto them.",
+        needs_cluster=True,
     ),
     Command(
         "drive.replace",
@@ -70,6 +72,7 @@ COMMANDS = (
         objections=_why_not_replace,
         not_applicable=why_no_pool,
         explanation="Puts in a new, empty drive of the same type and size.",
+        needs_cluster=True,
     ),
     Command(
         "node.storage-maintenance-on",
@@ -81,6 +84,7 @@ COMMANDS = (
         not_applicable=why_no_pool,
         asks=True,
         explanation="The pool stops using the node's drives. Windows calls this storage maintenance mode.",
+        needs_cluster=True,
     ),
     Command(
         "node.storage-maintenance-off",
@@ -91,5 +95,6 @@ COMMANDS = (
         request=partial(_node, DisableStorageMaintenance),
         not_applicable=why_no_pool,
         explanation="The pool uses the node's drives again, and copies what was written meanwhile.",
+        needs_cluster=True,
     ),
 )

@@ -248,9 +248,10 @@ class NewVmPicture(QWidget):
     def draw(self) -> None:
         """Show the job as it is now."""
         is_drafting = self._job.phase is JobPhase.DRAFTING
-        self._targets.setVisible(is_drafting)
+        has_choice = is_drafting and not self._job.cluster.is_standalone
+        self._targets.setVisible(has_choice)
         # The list takes the remaining height. Without it, the bars stay at the top.
-        self._column.setStretch(self._column.count() - 1, int(not is_drafting))
+        self._column.setStretch(self._column.count() - 1, int(not has_choice))
         vm = self._job.vm
         if vm is not None and vm.owner in self._job.cluster.nodes:
             self._draw_memory(vm)

@@ -154,7 +154,7 @@ class NewVmForm(JobForm):
             tip=tr("The virtual switch for the network adapter."),
             codes=("no-switch",),
         )
-        example = "C:\\ClusterStorage\\Volume1\\setup.iso"
+        example = tr("C:\\ClusterStorage\\Volume1\\setup.iso")
         self.disc = text("new vm disc", tr("&Install from"), "", example=example, codes=("path",))
         self.then_start = check_box("new vm start", tr("&Start the virtual machine when it is ready"), True)
 
@@ -262,7 +262,7 @@ class NewVmForm(JobForm):
             return draft
         request = self.request()
         remarks = []
-        if not request.is_clustered:
+        if not request.is_clustered and not self.cluster.is_standalone:
             remarks.append(Remark(Rating.WARNING, tr("On a local disk, {vm} can't fail over.", vm=request.name)))
         volume = self.volumes.chosen_option
         if request.size_bytes and volume.concern:

@@ -124,7 +124,9 @@ class ImportForm(FormPage):
         return (self.name, self.count, Explanation(self._copy_names_text, name="copy names"))
 
     def _place_rows(self) -> tuple[QWidget, ...]:
-        self.node: Field[NodeId | None] = choice("copy node", tr("N&ode"), None, ())
+        self.node: Field[NodeId | None] = choice(
+            "copy node", tr("N&ode"), None, (), shown=lambda: not self._bridge.cluster.is_standalone
+        )
         self.switch: Field[NetworkId | None] = choice(
             "copy switch", tr("Switc&h"), None, (), shown=lambda: len(self._switch_names()) == 1
         )
@@ -380,7 +382,7 @@ class ImportForm(FormPage):
         max_bytes = self._copy_count * sum(disk.size_bytes for disk in disks)
         # The copy of a VM can only get onto a local disk by staying where the original is.
         offers_local = self._has_export() or all(disk.local_node is not None for disk in disks)
-        if not self._has_export() and is_imported(cluster) and cluster.volumes:
+        if not self._has_export() and is_imported(cluster) and cluster.volumes and not cluster.is_standalone:
             # That of a real, clustered VM doesn't stay there.
             offers_local &= not any(vm.highly_available for vm in originals)
         local = None

@@ -1,0 +1,202 @@
+"""The window on one host without a cluster: in a lab and followed, nothing speaks of what only a cluster has."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator
+
+import pytest
+from PySide6.QtWidgets import QAbstractButton, QComboBox, QDialog, QLineEdit, QWidget
+
+from every_dialog import open_dialogs
+from every_text import in_dialogs, in_menus, on_page, rows_of_tree
+from followed_window import FollowedWindow
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.results.capacity import CapacityQuestion
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.reports.capacity_report import capacity_html
+from hvgui.gui.commands.availability import verdict
+from hvgui.gui.model.labels.vms import ref_name
+from hvgui.gui.model.looks.any_object import look_of
+from hvgui.gui.model.objects import Kind, Ref, node_ref, storage_of_host
+from hvgui.gui.shell import start_page
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
+from hvgui.gui.shell.own_cluster_dialog import ThisComputerDialog
+from hvgui.gui.shell.start_page import StartPage
+from lockstep import LockstepBot
+from newcomer import Newcomer
+from one_host import desktop, half_read, host_record, server
+from scripted_cluster import AsSteppedSource
+from scripted_host import scripted_host
+from two_worlds import Shown
+
+pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("forecasts_in_this_process")]
+
+Furnish = Callable[[ClusterRecord], Application]
+Follow = Callable[..., FollowedWindow]
+
+_OF_A_CLUSTER = re.compile(r"quorum|witness|N-1|drain|highly available|node down", re.IGNORECASE)
+_CLUSTER_OR_NODE = re.compile(r"\b(cluster|node|fail ?over)s?\b", re.IGNORECASE)
+_MAIN_PLACES = ("CLUSTER > Overview", "CLUSTER > Health", "CLUSTER > Capacity", "CLUSTER > Properties", "STORAGE > Dr")
+_MAIN_PLACES_OF_VMS = ("VM > Summary", "vm.add-disk", "vm.memory", "file.import-vm")
+_NOT_ABOUT_THE_HOST = frozenset(
+    {
+        *("file.open", "file.create-lab", "file.table", "help.guide", "help.tour"),
+        # Both lead to Try it as a cluster.
+        *("vm.live-migrate-ask", "cluster.add-node"),
+    }
+)
+
+
+def _on_pages(qtbot: LockstepBot, app: Application) -> Iterator[Shown]:
+    """Yield the texts of one object of each kind. Of VMs that's the first one, and TEST1, which is off."""
+    cluster = app.bridge.cluster
+    firsts = {ref.kind: ref for ref in reversed(list(rows_of_tree(app)))}
+    that_is_off = [ref for ref in rows_of_tree(app) if ref_name(cluster, ref) == "TEST1"]
+    for ref in (*firsts.values(), *that_is_off):
+        yield from on_page(qtbot, app, ref)
+    yield from in_menus(app)
+
+
+def _in_reports(qtbot: LockstepBot, app: Application) -> Iterator[Shown]:
+    health = app.bridge.session.health_page()
+    capacity = app.bridge.session.capacity(CapacityQuestion())
+    qtbot.waitUntil(lambda: health.done() and capacity.done())
+    for page in (health.result(), "".join(capacity_html(capacity.result(), ()))):
+        body = page.partition("<body")[2]
+        assert body
+        yield from (Shown("report", line) for line in re.split(r"<[^>]*>", body))
+
+
+def _misplaced(shown: Iterable[Shown]) -> str:
+    """Return the texts that speak of a cluster. On the main pages and in the main dialogs, not even the word occurs."""
+    places = {}
+    for text in shown:
+        is_main = text.place.startswith((*_MAIN_PLACES, *_MAIN_PLACES_OF_VMS))
+        if _OF_A_CLUSTER.search(text.text) or (is_main and _CLUSTER_OR_NODE.search(text.text)):
+            places[text.text] = text.place
+    return "\n".join(f"{place}: {text}" for text, place in places.items())
+
+
+def _everywhere(qtbot: LockstepBot, app: Application, poll: Callable[[], object] = lambda: None) -> list[Shown]:
+    shown = [*_on_pages(qtbot, app), *_in_reports(qtbot, app), *in_dialogs(qtbot, app, _NOT_ABOUT_THE_HOST, poll)]
+    for place in (*_MAIN_PLACES, *_MAIN_PLACES_OF_VMS):
+        assert any(text.place.startswith(place) for text in shown), place
+    return shown
+
+
+def test_lab_of_a_desktop_speaks_of_no_cluster(qtbot: LockstepBot, furnished: Furnish) -> None:
+    shown = _everywhere(qtbot, furnished(host_record(desktop())))
+    assert not (found := _misplaced(shown)), found
+    of_the_host = [text.text for text in shown if text.place.startswith(("CLUSTER", "node.settings"))]
+    assert [text for text in of_the_host if "Windows Server 20" in text] == []
+
+
+def test_followed_server_with_failed_queries_speaks_of_no_cluster(qtbot: LockstepBot, follow: Follow) -> None:
+    followed = follow(host_record(half_read(server())))
+    shown = _everywhere(qtbot, followed.app, followed.read)
+    assert not (found := _misplaced(shown)), found
+
+
+def test_first_poll_speaks_of_no_cluster_and_nor_does_a_host_that_stops_answering(
+    qtbot: LockstepBot, follow: Follow
+) -> None:
+    host = scripted_host()
+    host.source._configuration.begin_what_is_due = lambda _: None
+    followed = follow(AsSteppedSource(host))
+    assert followed.cluster.gaps.is_partial
+    shown = list(_on_pages(qtbot, followed.app))
+    host.tables["Msvm_SummaryInformation"] = {"id": "HRESULT 0x800706BA"}
+    host.pass_seconds(90)
+    followed.session.work()
+    qtbot.wait_for_answers()
+    shown += _on_pages(qtbot, followed.app)
+    assert not (found := _misplaced(shown)), found
+
+
+def test_host_is_the_root_with_its_drives_switches_events_and_vms(qtbot: LockstepBot, furnished: Furnish) -> None:
+    inventory = desktop()
+    inventory["hosts"][0]["Drives"][1]["FreeSpace"] = GIB
+    app = furnished(host_record(inventory))
+    cluster = app.bridge.cluster
+    panes = app.window.panes
+    assert [ref_name(cluster, ref) for ref in rows_of_tree(app)] == [
+        *("DESK1", "Drives", "C:", "D:", "Virtual switches", "Default Switch", "Events"),
+        *("Virtual machines", "DEV1", "TEST1", "WEB1"),
+    ]
+    assert [look_of(cluster, ref).rating for ref in storage_of_host(cluster)] == [Rating.GOOD, Rating.BAD]
+    (node,) = cluster.nodes
+    panes.reveal(Ref(Kind.EVENTS))
+    panes.show_tab(node_ref(node), "overview")
+    assert panes.details.ref == Ref(Kind.CLUSTER)
+    assert panes.details.overview.hardware.isVisible()
+
+    panes.show_tab(Ref(Kind.CLUSTER), "health")
+    qtbot.wait_for_answers()
+    page = panes.details.health.page
+    qtbot.waitUntil(lambda: page.cards.cards)
+    cards = {button.card.key: button for button in page.cards.cards}
+    assert list(cards) == ["memory", "drives", "restart"]
+    cards["drives"].click()
+    assert panes.details.ref == Ref(Kind.STORAGE)
+
+    app.window.registry.give(BY_ID["node.settings"])
+    qtbot.waitUntil(open_dialogs)
+    (settings,) = open_dialogs()
+    assert list(settings.listed) == ["memory", "processors", "gpus", "load"]
+    settings.close()
+
+
+def test_command_whose_request_needs_a_cluster_says_so_too(furnished: Furnish) -> None:
+    app = furnished(host_record())
+    context = app.window.context
+    objects = (*rows_of_tree(app), *map(node_ref, context.cluster.nodes))
+    for command in COMMANDS:
+        ref = next((ref for ref in objects if ref.kind in command.on), None)
+        request = command.request(context.cluster, ref) if command.request and ref else None
+        if request is not None and request.needs_cluster:
+            assert command.needs_cluster, command.id
+        if command.needs_cluster:
+            assert not verdict(command, context.about((ref,) if ref else ())).enabled
+
+
+def test_menus_of_a_cluster_return_when_the_host_is_closed(furnished: Furnish) -> None:
+    app = furnished(host_record())
+
+    def titles() -> set[str]:
+        return {action.text() for action in app.window.menuBar().actions() if action.isVisible()}
+
+    of_host = titles()
+    app.close_lab()
+    assert (of_host - titles(), titles() - of_host) == ({"H&ost"}, {"&Cluster", "&Node", "&Storage"})
+
+
+@pytest.mark.parametrize("is_installed", [False, True])
+def test_start_page_offers_this_computer_only_with_hyper_v(
+    qtbot: LockstepBot, monkeypatch: pytest.MonkeyPatch, is_installed: bool
+) -> None:
+    monkeypatch.setattr(start_page, "has_hyper_v", lambda: is_installed)
+    page = StartPage()
+    qtbot.addWidget(page)
+    assert (page.findChild(QAbstractButton, "welcome this computer") is not None) is is_installed
+
+
+def _name_in(dialog: QWidget) -> str:
+    box = dialog.findChild(QComboBox, "cluster")
+    return dialog.findChild(QLineEdit, "cluster").text() if box is None else box.currentText()
+
+
+@pytest.mark.parametrize("way", ["read", "connect"])
+def test_this_computer_only_fills_in_its_name(
+    monkeypatch: pytest.MonkeyPatch, request: pytest.FixtureRequest, way: str
+) -> None:
+    monkeypatch.setattr(start_page, "has_hyper_v", lambda: True)
+    user: Newcomer = request.getfixturevalue("newcomer")
+    user.clicks("welcome this computer")
+    user.sees(ThisComputerDialog).way.value = way
+    user.clicks("apply")
+    dialog = user.sees(QDialog)
+    assert (_name_in(dialog), user.app.bridge) == ("localhost", None)
+    dialog.close()
