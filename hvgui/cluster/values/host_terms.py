@@ -12,6 +12,8 @@ _HOST_TERMS = {
     "a part of the cluster": "a part of the host",
     "an administrator of all nodes": "an administrator",
     " of the nodes": " of the host",
+    "The node ": "The host ",
+    "The nodes can": "The host can",
     " on every node": "",
     "Cluster Events": "Events",
 }

@@ -23,6 +23,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     MEMORY_DEMAND,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.node_drives import drive_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolated_node
@@ -238,6 +239,8 @@ def storage_of(view: ClusterView, vm: VirtualMachine) -> str:
             places[cluster.volumes[disk.volume].name] = None
         elif disk.lun is not None:
             places[cluster.luns[disk.lun].name] = None
+        elif cluster.is_standalone and (drive := drive_of(cluster, disk)):
+            places[drive.name] = None
         elif disk.local_node is not None:
             places[tr("Local disk of {node}", node=node_name(cluster, disk.local_node))] = None
     return ", ".join(places)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import enum
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -11,6 +12,7 @@ from typing import Any
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Detail, GroupedDetail
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.requests.conditions.add_disk import ADD_DISK
 from hvgui.requests.conditions.checkpoint import CHECKPOINT
 from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
@@ -87,13 +89,17 @@ def _job_of(request: Request) -> JobConditions[Any] | None:
     return next((job for job in JOBS if isinstance(request, job.kinds)), None)
 
 
+def _on_host(condition: Condition[Any]) -> Condition[Any]:
+    return dataclasses.replace(condition, holds=in_host_terms(condition.holds, is_standalone=True))
+
+
 def check_conditions(cluster: Cluster, request: Request, problems: Sequence[Problem]) -> list[CheckedCondition]:
     """Return the state of each condition that concerns the request. `problems` are those of its `check`."""
     if any(problem.code in _OBJECT_IS_GONE for problem in problems):
         return []
     conditions = conditions_of(request)
     if cluster.is_standalone:
-        conditions = tuple(condition for condition in conditions if not condition.needs_cluster)
+        conditions = tuple(_on_host(condition) for condition in conditions if not condition.needs_cluster)
     is_refused = bool(blockers(tuple(problems)))
     reasons = unknown_reasons(cluster, request) if conditions and not is_refused else []
     checked = []

@@ -15,6 +15,7 @@ from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_menus import ChoiceMenu, LaidOutMenu, ReasonRow
 from hvgui.gui.shell.menus.command_palette import entries
+from hvgui.gui.widgets.answer_view import DetailLinks
 from lockstep import LockstepBot
 from shown_things import shown_in
 from two_worlds import Shown
@@ -63,6 +64,8 @@ def in_menus(app: Application) -> Iterator[Shown]:
 def _in_views(qtbot: LockstepBot, holder: QWidget, place: str) -> Iterator[Shown]:
     """Yield the texts of a tab or a dialog, with each of its own tabs and of the buttons that exclude each other."""
     yield from shown_in(holder, place)
+    for answer in holder.findChildren(DetailLinks):
+        yield from (Shown(f"{place} > {detail.link}", line) for detail in answer._details for line in detail.lines)
     for bar in holder.findChildren(QTabBar):
         for number in range(1, bar.count() if bar.isVisible() else 0):
             bar.setCurrentIndex(number)

@@ -15,8 +15,11 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.exchange.reports.capacity_report import capacity_html
+from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.gui.commands.availability import verdict
+from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, storage_of_host
@@ -64,7 +67,10 @@ def _in_reports(qtbot: LockstepBot, app: Application) -> Iterator[Shown]:
     health = app.bridge.session.health_page()
     capacity = app.bridge.session.capacity(CapacityQuestion())
     qtbot.waitUntil(lambda: health.done() and capacity.done())
-    for page in (health.result(), "".join(capacity_html(capacity.result(), ()))):
+    view = app.window.panes.cluster_view
+    incidents = incidents_html(happened_so_far(view), view.cluster.name, clock_of(view))
+    yield from (Shown("import notes", str(note)) for note in findings_of(view.cluster.readings.own))
+    for page in (health.result(), "".join(capacity_html(capacity.result(), ())), "".join(incidents)):
         body = page.partition("<body")[2]
         assert body
         yield from (Shown("report", line) for line in re.split(r"<[^>]*>", body))
@@ -87,8 +93,13 @@ def _everywhere(qtbot: LockstepBot, app: Application, poll: Callable[[], object]
     return shown
 
 
-def test_lab_of_a_desktop_speaks_of_no_cluster(qtbot: LockstepBot, furnished: Furnish) -> None:
-    shown = _everywhere(qtbot, furnished(host_record(desktop())))
+def test_lab_of_a_desktop_with_a_full_drive_and_a_share_speaks_of_no_cluster(
+    qtbot: LockstepBot, furnished: Furnish
+) -> None:
+    inventory = desktop()
+    inventory["hosts"][0]["Drives"][1]["FreeSpace"] = GIB
+    inventory["vms"][-1]["HardDrives"][0]["Path"] = r"\\NAS\VMs\on a share.vhdx"
+    shown = _everywhere(qtbot, furnished(host_record(inventory)))
     assert not (found := _misplaced(shown)), found
     of_the_host = [text.text for text in shown if text.place.startswith(("CLUSTER", "node.settings"))]
     assert [text for text in of_the_host if "Windows Server 20" in text] == []
