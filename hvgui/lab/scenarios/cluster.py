@@ -261,8 +261,8 @@ def _overridden(table: Table, record: StructT, **parts: msgspec.Struct) -> Struc
 
 
 def _plain_fields(record: msgspec.Struct) -> list[str]:
-    """Return the record's own fields, excluding nested records and its name."""
-    names = (name for name in record.__struct_fields__ if name != "name")
+    """Return the record's own fields, excluding nested records and what says which system it is."""
+    names = (name for name in record.__struct_fields__ if name not in ("name", "desktop_build"))
     return [name for name in names if not isinstance(getattr(record, name), msgspec.Struct)]
 
 

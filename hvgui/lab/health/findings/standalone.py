@@ -19,7 +19,7 @@ from hvgui.requests.verdicts import host_statements
 from hvgui.requests.vms.settings import SetAutomaticActions
 
 
-class _Card(NamedTuple):
+class _HostCard(NamedTuple):
     key: Literal["memory", "drives", "restart"]
     question: str
     checked: str
@@ -27,9 +27,9 @@ class _Card(NamedTuple):
 
 
 _CARDS = {
-    Aspect.HOST_MEMORY: _Card("memory", "If the VMs that are off start", "memory for the VMs that are off"),
-    Aspect.HOST_DRIVES: _Card("drives", "If the disks grow", "whether a drive can fill up"),
-    Aspect.HOST_RESTART: _Card("restart", "If the host restarts", "which VMs come back after a restart"),
+    Aspect.HOST_MEMORY: _HostCard("memory", "If the VMs that are off start", "memory for the VMs that are off"),
+    Aspect.HOST_DRIVES: _HostCard("drives", "If the disks grow", "whether a drive can fill up"),
+    Aspect.HOST_RESTART: _HostCard("restart", "If the host restarts", "which VMs come back after a restart"),
 }
 # Many hosts have more VMs than run at once, and larger disks than their drives, on purpose.
 _SEVERITIES = {
