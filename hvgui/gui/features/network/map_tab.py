@@ -97,7 +97,7 @@ class NetworkMapTab(PageGround):
         self.aside.setVisible(bool(switch))
         self.equipment.setVisible(bool(switch))
         if switch:
-            self.equipment.show_brief(_equipment_brief(cluster), drawing="server-2")
+            self.equipment.show_brief(_equipment_brief(cluster), drawing=Kind.NODE.icon)
         if rows == self._shown:
             return
         before = {(row.mac, row.port) for row in self._shown or rows}
