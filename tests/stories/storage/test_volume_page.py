@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import math
+import re
 
 import numpy as np
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QContextMenuEvent
-from PySide6.QtWidgets import QApplication, QMenu
+from PySide6.QtWidgets import QApplication, QLabel, QMenu
 
 from collected_inventories import cluster_of
 from cut_text import cut_texts
@@ -24,6 +25,7 @@ from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.tree_text import cell_icon, in_place_of_state
 from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime
+from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.requests.checks.volume_choice import volume_options
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
@@ -230,8 +232,9 @@ def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
     assert dialog.buttons.main.text() == "Rehearse in a lab"
     dialog.form["vms to move"].value = dialog.form["vms to move"].value[-1:]
     user.reads(lambda: dialog.answer.text, " move to ")
-    time = dialog.answer.brief.figures[0]
-    assert " to " in time.value and time.value.endswith(" min")
+    assert dialog.answer.brief.figures[0].rating is Rating.UNKNOWN
+    explanation = " ".join(label.text() for label in dialog.findChild(GuessLine).findChildren(QLabel))
+    assert re.search(r"may take .+ to .+ min", explanation)
     assert "Move-VMStorage" in dialog.buttons.powershell.commands
     dialog.close()
 
