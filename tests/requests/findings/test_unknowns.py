@@ -154,7 +154,7 @@ def test_plans_name_the_failed_query_and_what_was_not_checked() -> None:
     inventory = with_failed_query(sound_inventory(), 0, "Get-VMIntegrationService", "IntegrationServices")
     assert lab_of(sound_inventory()).plan_maintenance(seeds=1).answer == "yes"
     plan = lab_of(inventory).plan_maintenance(seeds=1)
-    assert (plan.answer, plan.not_checked[:4]) == ("unknown", NEVER_SEEN)
+    assert (plan.answer, plan.not_checked[:3]) == ("unknown", NEVER_SEEN)
     assert sum("integration services" in finding.text for finding in plan.findings) == 1
     balance = plan_balance_for_cluster(cluster_of(inventory), Wish(emptied=frozenset({NodeId(0)})))
     assert ["integration services" in fact.sentence for fact in balance.assessment.unread_facts] == [True]
@@ -167,7 +167,7 @@ def test_command_line_gives_both(tmp_path: Path, capsys: pytest.CaptureFixture[s
     lab_of(without_tpm_query()).save(path)
     main(["ask", str(path), "live-migrate", f"vm={RUNNING_VM}", f"to={TARGET}", "--json"])
     (outcome,) = json.loads(capsys.readouterr().out)["outcomes"]
-    assert (len(outcome["warnings"]), tuple(outcome["not_checked"][:4])) == (1, NEVER_SEEN)
+    assert (len(outcome["warnings"]), tuple(outcome["not_checked"][:3])) == (1, NEVER_SEEN)
     main(["ask", str(path), "live-migrate", f"vm={RUNNING_VM}", f"to={SOURCE}"])
     assert (
         "  Not checked: physical switches; planned VMs, group policies, drivers and microcode;"
