@@ -106,6 +106,19 @@ def rated(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
     return with_redundancy_second(with_matching_figures(brief))
 
 
+def with_remaining_risks(result: Brief, risks: Sequence[Remark]) -> Brief:
+    """Return the result of a rehearsal, no better than the risks that its forecast had. Its headline stays."""
+    if not risks:
+        return result
+    first, *others = (replace(risk, rating=Rating.WARNING) for risk in risks)
+    if result.rating.is_trouble and result.outcome:
+        return extended(result, (first, *others))
+    if result.outcome:
+        others.append(Remark(Rating.IN_PROGRESS, result.outcome))
+    rating = result.rating if result.rating.is_trouble else Rating.WARNING
+    return extended(replace(result, rating=rating, outcome=f"That was only in the lab. {first.text}"), others)
+
+
 def clients_brief(harm: Harm, *, is_real: bool, knows_clients: bool = True, names_vms: bool = False) -> Brief:
     """Return what clients notice of forecast migrations. The caveats, once added, take back a promise.
 

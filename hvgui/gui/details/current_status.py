@@ -54,6 +54,7 @@ from hvgui.gui.model.labels.failover import following_text
 from hvgui.gui.model.labels.figures import is_task_assumed
 from hvgui.gui.model.labels.following import is_unanswered, trouble_text
 from hvgui.gui.model.labels.nodes import is_joining
+from hvgui.gui.model.labels.remarks import remaining_risks
 from hvgui.gui.model.labels.running_jobs import job_name, time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS
 from hvgui.gui.model.labels.vms import conflict_text, has_passes, is_pending, node_name, pass_text
@@ -372,6 +373,9 @@ def _of_ended_task(cluster: Cluster, task: Task) -> Status:
         return Status(task.message.removesuffix("."), _work_done(cluster, task), tone, actions=actions)
     is_counted = counts_clients(cluster, (task.vm,))
     text = _result(task.result, is_counted=is_counted, is_assumed=is_task_assumed(cluster, task))
+    if risks := remaining_risks(cluster, (task,)):
+        title = tr("{title}: succeeded in the lab", title=title)
+        return Status(title, text, Rating.WARNING, actions=actions, findings=tuple(risks))
     return Status(tr("{title}: succeeded", title=title), text, tone, actions=actions)
 
 

@@ -41,6 +41,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.drain_progress import DrainProgress, end_of_work_on
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.nodes import half_done_nodes, what_was_interrupted
+from hvgui.gui.model.labels.remarks import remaining_risks
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import ProgressStep
@@ -445,6 +446,7 @@ def _drain_result(view: ClusterView, drain: DrainIncident, took: str) -> Status 
         plural = "{names} are still on it."
         text = joined(text, counted(len(staying), singular, plural, names=listed(staying)))
     troubles = remaining_troubles(view, (task.target for task in moves), (Aspect.N_MINUS_1, Aspect.POOL))
+    troubles = (*remaining_risks(cluster, moves), *troubles)
     needs_attention = bool(staying) or has_trouble(troubles) or any(map(is_noticed, moves))
     tone = worst_rating(harm.rating, Rating.WARNING if needs_attention else Rating.GOOD)
     title = tr("{name} was drained in {span}.", name=node.name, span=took)
@@ -465,7 +467,7 @@ def _plan_result(view: ClusterView, maintenance: Maintenance, took: str) -> Stat
         text = tr("The task list has the latest migrations.")
     troubles = remaining_troubles(view, view.cluster.nodes, _AFTER_MAINTENANCE)
     interrupted = (Remark(Rating.WARNING, interruption) for interruption in what_was_interrupted(view.cluster, moves))
-    remarks = (*interrupted, *half_done_nodes(view.cluster), *troubles)
+    remarks = (*interrupted, *half_done_nodes(view.cluster), *remaining_risks(view.cluster, moves), *troubles)
     findings = tuple(sorted(remarks, key=lambda remark: -remark.rating.rank))
     needs_attention = has_trouble(findings) or had_downtime or any(map(is_noticed, moves))
     if maintenance.ending is WorkEnding.COMPLETED:

@@ -14,6 +14,7 @@ from shiboken6 import isValid
 
 from hvgui.cluster.results.brief import Brief, Detail
 from hvgui.cluster.results.harm import NO_HARM
+from hvgui.cluster.results.harm_answer import with_remaining_risks
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
@@ -305,7 +306,7 @@ class JobDialog(GraphDialog, Generic[J]):
             brief = with_unknowns(brief, self.job.draft.unknowns)
         brief = rated_answer(self.job, brief)
         if is_simulated_result:
-            brief = with_result_first(brief)
+            brief = with_remaining_risks(with_result_first(brief), self.job.remaining_risks())
         return self.job.backend.with_cautions(brief)
 
     def _describe_draft(self, draft: Draft) -> None:

@@ -11,12 +11,14 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation, Phase, Task, TaskKind
-from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.cluster.results.metrics import DiskActivity
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.blackout import harm_of_moves
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace, vms_sharing_room
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
@@ -36,6 +38,7 @@ from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.copy_powershell import Copyable
+from hvgui.lab.forecasts.finding_remarks import faults_among, risks_beyond_lab, risks_of_rehearsed_moves
 from hvgui.requests.core.request import Request, vm_name
 
 if TYPE_CHECKING:
@@ -148,6 +151,10 @@ class Job(QObject, Generic[D]):
     def harm_since_sent(self) -> Harm | None:
         """Return what it has done to VMs, and still will. None: only the readings of a real cluster can tell."""
         return self._sent_harm.current() if self.backend.is_simulated else None
+
+    def faults(self) -> Sequence[Remark]:
+        """Return the known faults that endanger its draft."""
+        return faults_among(self.draft.problems)
 
     def new_backend(self) -> Backend:
         """Return where it runs."""
@@ -511,6 +518,20 @@ class Job(QObject, Generic[D]):
         if harm is not None and any(problem.code == DATA_LOSS for problem in draft.problems):
             return replace(harm, loses_data=True)
         return harm
+
+    def remaining_risks(self) -> list[Remark]:
+        """Return the risks of its forecast that are still there after it has succeeded in an imported lab."""
+        if self.phase is not JobPhase.DONE or not self.backend.is_simulated or not is_imported(self.cluster):
+            return []
+        tasks = [part.task for part in self.parts if part.task is not None]
+        if tasks and self.draft is self.empty_draft:
+            return risks_of_rehearsed_moves(self.cluster, tasks)
+        foreseen = self._sent_harm.foreseen
+        harm = replace(foreseen, caveats=tuple(dict.fromkeys((*foreseen.caveats, *self.faults()))))
+        if tasks:
+            # It may have been sent before its forecast came.
+            harm = harm.with_vms((*harm.vms, *harm_of_moves(self.cluster, tasks).vms))
+        return risks_beyond_lab(harm)
 
     def status(self) -> Brief | None:
         """Return the answer in the cases that all jobs word alike, or None if the job's own answer is due."""

@@ -52,6 +52,11 @@ class SentHarm(QObject):
         is_under_way = job.phase not in (JobPhase.DRAFTING, JobPhase.SENT)
         self._query.watch(is_wanted=is_open and is_under_way and job.backend.is_simulated and job.wants_forecasts)
 
+    @property
+    def foreseen(self) -> Harm:
+        """The harm of the forecast, with the blackouts that the result no longer counts."""
+        return self._harm
+
     def current(self) -> Harm:
         """Return the harm at the moment that is shown."""
         job = self._job

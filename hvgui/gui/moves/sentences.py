@@ -39,7 +39,7 @@ def with_moves(brief: Brief, moves: Sequence[VmMove], job: Job[Any]) -> Brief:
     noticed = {entry.vm for entry in past.vms}
     noticed.update(entry.vm for entry in harm.vms if entry.vm in ahead or not entry.kind.is_blackout)
     # Beside a fault or an unknown, a zero only speaks of the simulated blackouts.
-    is_promised = bool(noticed) or brief.code in ("", PROMISE)
+    is_promised = bool(noticed) or (brief.code in ("", PROMISE) and not job.remaining_risks())
     figures = (_progress_figure(moves, job.phase), _notice_figure(len(noticed), knows_clients and is_promised))
     brief = replace(brief, figures=(*brief.figures, *figures))
     if headlines and brief.rating is not Rating.BAD:

@@ -8,13 +8,17 @@ from itertools import takewhile
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Remark, extended
-from hvgui.cluster.results.harm import Harm
+from hvgui.cluster.results.harm import Harm, HarmKind
+from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
-from hvgui.cluster.rules.effects import Effect, RequestAction
+from hvgui.cluster.rules.blackout import harm_of_moves
+from hvgui.cluster.rules.effects import Effect, RequestAction, moving
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.problems import (
     BLIND_SPOT,
@@ -50,6 +54,37 @@ def restart_warnings(before: Cluster, tasks: Iterable[Task]) -> list[Problem]:
         if arriving := [vm for vm in vms if vm.owner != target]:
             effects.append(Effect(RequestAction.MOVE_TO, arriving, (target,)))
     return [warning.problem for warning in warnings_of(endangering(before, effects))]
+
+
+def risks_beyond_lab(harm: Harm) -> list[Remark]:
+    """Return what a success in an imported lab doesn't settle: the slow end of a blackout, and the known faults."""
+    possible = harm.with_vms(entry for entry in harm.vms if entry.kind is HarmKind.POSSIBLE_BLACKOUT)
+    if not possible.vms:
+        return harm.risks
+    return [*harm.risks, Remark(Rating.WARNING, clients_sentences(possible, is_real=True, when=" on the real cluster"))]
+
+
+def risks_of_rehearsed_moves(cluster: Cluster, tasks: Iterable[Task]) -> list[Remark]:
+    """Return the same for simulated migrations whose forecast wasn't kept."""
+    if not is_imported(cluster):
+        return []
+    moves = [task for task in tasks if task.kind.is_migration and task.state is TaskState.SUCCEEDED]
+    moves = [task for task in moves if task.vm in cluster.vms and {task.source, task.target} <= cluster.nodes.keys()]
+    vms_by_route: dict[tuple[NodeId, NodeId, bool], list[VirtualMachine]] = {}
+    for task in moves:
+        route = (task.source, task.target, task.kind is TaskKind.LIVE_MIGRATION)
+        vms_by_route.setdefault(route, []).append(cluster.vms[task.vm])
+    effects = []
+    for (source, target, is_live), vms in vms_by_route.items():
+        effects += moving(vms, (source,), (target,), is_live=is_live)
+    faults = faults_among(warning.problem for warning in warnings_of(endangering(cluster, effects)))
+    return risks_beyond_lab(replace(harm_of_moves(cluster, moves), caveats=faults))
+
+
+def faults_among(problems: Iterable[Problem]) -> tuple[Remark, ...]:
+    """Return the warnings that come from Health's findings."""
+    caveats = caveats_of(problem for problem in problems if problem.cause in CHECK_OF_KIND)
+    return tuple(caveat for caveat in caveats if caveat.rating.is_trouble)
 
 
 def finding_warnings(cluster: Cluster, requests: Iterable[Request]) -> list[Problem]:

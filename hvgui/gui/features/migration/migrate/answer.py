@@ -208,6 +208,8 @@ def _with_unread_facts(job: MigrateJob, brief: Brief) -> Brief:
     """Repeat what the forecast has only assumed, because a success in the lab rests on that too."""
     if not job.phase.is_over or not job.backend.is_simulated:
         return brief
+    if brief.rating is Rating.GOOD and job.remaining_risks():
+        brief = replace(brief, outcome="")  # It would say that clients didn't notice.
     moved = {part.vm for part in job.parts if part.phase is JobPhase.DONE}
     plans = (plan for plan in job.draft.troubled_plans if plan.vm in moved)
     unread = (problem for plan in plans for problem in plan.problems if problem.code == "not-read")

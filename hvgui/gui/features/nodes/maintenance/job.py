@@ -17,9 +17,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Operation
-from hvgui.cluster.results.brief import Detail
+from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.results.maintenance_plan import MaintenanceForecast
+from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
@@ -150,6 +150,11 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         harm = self.draft.harm
         # Its moments are those of the window, whenever it's sent.
         return None if harm is None else replace(harm, asked_ns=self.bridge.time_ns)
+
+    def faults(self) -> list[Remark]:
+        findings = () if self.draft.forecast is None else self.draft.forecast.findings
+        notes = (finding for finding in findings if finding.kind is FindingKind.NOTE)
+        return [Remark(note.rating, note.text) for note in notes if note.rating.is_trouble]
 
     def harm_since_sent(self) -> Harm | None:
         """A plan that can't work may still get to its end, such as one that exceeds its window."""
