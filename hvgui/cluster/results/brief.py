@@ -16,6 +16,8 @@ RESTS_ON = "Assumptions"
 WHY = "Why?"
 PROMISE = "promise"
 """The code of a good headline that a known fault or an unknown takes back, such as `Clients won't notice`."""
+_REAL_FAULT = "real-fault"
+"""The code that the catalogue of Health gives to a fault which the lab doesn't simulate."""
 _SENTENCE_END = re.compile(r"(?<=[.!?]) (?=[A-Z0-9]|[\w-]+: )")
 """A sentence also begins with the place of a collector's message, such as `quorum:`."""
 
@@ -157,6 +159,8 @@ def led_by(brief: Brief, reason: Remark) -> Brief:
         pass
     elif outcome or brief.rating.is_trouble:
         remarks.insert(0, Remark(brief.rating, as_sentence(brief.sentence), brief.code))
+    elif brief.rating is Rating.GOOD and reason.code == _REAL_FAULT:
+        outcome = f"Only if no fault interferes: {as_sentence(brief.sentence)}"
     else:
         outcome = as_sentence(brief.sentence)
     return Brief(reason.text, reason.rating, _worst_first(remarks), brief.details, outcome, reason.code, brief.figures)

@@ -198,6 +198,7 @@ CONDITIONS: dict[str, list[Change]] = {
     "warning: ERP runs on a chain of 51 differencing disks": [checkpoints(unlisted=51)],
     "critical: A parent disk of ERP can't be opened": [checkpoints(30), first_drive(MissingParent=FOLDER + "ERP.vhdx")],
     "critical: A checkpoint of ERP failed halfway 9 days ago": [checkpoints(9), failed_checkpoint(9)],
+    "warning: The last checkpoint of ERP has failed": [failed_checkpoint(0)],
     "warning: ERP can't be backed up consistently from the host": [
         erp(IntegrationServices=NO_VSS, CheckpointType="ProductionOnly")
     ],
@@ -215,6 +216,7 @@ HARMLESS: dict[str, list[Change]] = {
     "a backup that runs": [checkpoints(0.9)],
     "a backup that runs east of Greenwich": [checkpoints(0.9), lambda it: it.update(utcOffsetMinutes=600)],
     "a merge that runs": [checkpoints(unlisted=1), erp(OperationalStatus=["InService", "MergingDisks"])],
+    "a backup after a failure": [failed_checkpoint(5), erp(LastSuccessfulBackupTime=ago(days=0))],
     "a failure that was merged": [failed_checkpoint(9)],
     "a checkpoint long after a failure": [failed_checkpoint(9), checkpoints(0.1)],
     "a backup that never told Hyper-V": [erp(LastSuccessfulBackupTime="1601-01-01T00:00:00Z")],

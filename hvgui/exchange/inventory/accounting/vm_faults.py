@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from datetime import timedelta
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
@@ -14,14 +15,16 @@ from hvgui.cluster.rules.own_shares import is_share_inside, server_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS
-from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.format.powershell_json import PsObject, as_datetime
 from hvgui.exchange.inventory.history.loads import weekly_demand
+from hvgui.exchange.inventory.sections.replica_and_backup import checkpoint_failures
 from hvgui.exchange.inventory.sections.virtual_machines import LONGEST_PATH
 
 _OPERATIONS = {"backingupvirtualmachine", "32776", "mergingdisks", "32772", "creatingsnapshot"}
 _SHORT_OF_MEMORY = 1.1
 """A guest is short of memory if it usually wants this many times the most that it can get."""
 _MAC_DIGITS = 12
+_WEEK = timedelta(days=7)
 
 
 def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
@@ -29,6 +32,7 @@ def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
     yield from _duplicate_macs(cluster, parts)
     yield from _unknown_switches(cluster, parts)
     yield from _disks_used_twice(cluster, parts)
+    yield from _failed_checkpoints(cluster, parts)
     for vm_id, entry in parts.vms.listed.items():
         vm = cluster.vms[vm_id]
         for path in _paths_beside_disks(vm, entry):
@@ -44,6 +48,23 @@ def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
             yield ReportedFault(BadState.VM_SHORT_OF_MEMORY, vm=vm.id, amount=present_bytes)
         elif demand_bytes > _SHORT_OF_MEMORY * vm.memory.settings.most_bytes:
             yield ReportedFault(BadState.VM_SHORT_OF_MEMORY, vm=vm.id, amount=demand_bytes)
+
+
+def _failed_checkpoints(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
+    """Yield the last week's failures that have left no files behind. Those that have get a finding of their own."""
+    failures = checkpoint_failures(parts.root.quietly())
+    collected = as_datetime(parts.root.raw("collected"))
+    for vm_id, entry in parts.vms.listed.items():
+        vm = cluster.vms[vm_id]
+        failed = failures.get(vm.guid)
+        if failed is None or collected is None or collected - failed > _WEEK:
+            continue
+        successes = [as_datetime(checkpoint.created) for checkpoint in vm.snapshots]
+        successes.append(entry.quietly().moment("LastSuccessfulBackupTime"))
+        is_over = any(moment and moment > failed for moment in successes)
+        if not is_over and vm.protection.failed_checkpoint_age_seconds is None:
+            line = "Hyper-V logged event 3216, or the error 0x80048102 or 0x800703EE."
+            yield ReportedFault(BadState.CHECKPOINT_ERRORS, vm=vm.id, state=line)
 
 
 def _paths_beside_disks(vm: VirtualMachine, entry: PsObject) -> Iterator[str]:

@@ -51,25 +51,27 @@ def is_among(entry: PsObject, name: str, values: Mapping[int | str, bool]) -> bo
     return any((int(word) if word.isdecimal() else word) in values for word in words)
 
 
+def checkpoint_failures(root: PsObject) -> dict[str, datetime]:
+    """Return when a checkpoint last failed, by the ID of the VM."""
+    failures: dict[str, datetime] = {}
+    for event in root.objects("checkpointEvents"):
+        if moment := event.moment("TimeCreated"):
+            for guid in map(str.lower, event.names("VmIds")):
+                failures[guid] = max(moment, failures.get(guid, moment))
+    return failures
+
+
 class InventoryProtection:
     """Reads the protection of each VM."""
 
     def __init__(self, root: PsObject, nodes: InventoryNodes) -> None:
         self._collected = as_datetime(root.raw("collected"))
         self._has_events = root.has("checkpointEvents")
-        self._failures: dict[str, datetime] = {}
-        """When a checkpoint last failed, by the ID of the VM."""
+        self._failures = checkpoint_failures(root)
         self._certificates: dict[str, list[CertificateCopy]] = {}
         """The nodes' copies of each replication certificate, by its thumbprint."""
-        self._read_checkpoint_failures(root)
         self._read_certificates(root, nodes)
         self._without_checkpoints = _vms_with_unread_checkpoints(root)
-
-    def _read_checkpoint_failures(self, root: PsObject) -> None:
-        for event in root.objects("checkpointEvents"):
-            if moment := event.moment("TimeCreated"):
-                for guid in map(str.lower, event.names("VmIds")):
-                    self._failures[guid] = max(moment, self._failures.get(guid, moment))
 
     def _read_certificates(self, root: PsObject, nodes: InventoryNodes) -> None:
         for entry in root.objects("replicaCertificates"):

@@ -42,8 +42,8 @@ class TakeForm(JobForm):
         title = counted(len(vms), "Take snapshot of {vm}", "Take snapshots of {count} virtual machines", vm=first)
         about = counted(
             len(vms),
-            "You will be able to return {vm} to its current state.",
-            "You will be able to return each virtual machine to its current state.",
+            "Take a snapshot of {vm} as it is now.",
+            "Take a snapshot of each virtual machine as it is now.",
             vm=first,
         )
         super().__init__(context, title, "name snapshot", (Explanation(about, role="strong"), self._name))
