@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Question, ReportedFault, Topic
 from hvgui.cluster.results.severity import HealthSeverity, Urgency, critical_if
-from hvgui.cluster.rules.effects import RequestAction
+from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.check import (
     DRAINS,
     MOVES,
@@ -18,6 +18,7 @@ from hvgui.cluster.rules.health.check import (
     HealthCheck,
     HostTexts,
     has_its_role,
+    is_on_its_node,
     logged_lines,
 )
 from hvgui.cluster.values.names import list_names
@@ -46,6 +47,12 @@ def _severity_of_stopped(_: Cluster, fault: ReportedFault) -> HealthSeverity:
 
 def _severity_of_startup_type(_: Cluster, fault: ReportedFault) -> HealthSeverity:
     return critical_if(fault.part.lower() == _HYPER_V and fault.state.lower() == "disabled")
+
+
+def _is_too_full_for(cluster: Cluster, fault: ReportedFault, effect: Effect) -> bool:
+    """Updates need many gigabytes. VMs are only at risk on a node that is about to become unstable."""
+    is_at_risk = effect.action is RequestAction.RESTART_NODE or fault.amount < _EXHAUSTED_BYTES
+    return is_at_risk and is_on_its_node(cluster, fault, effect)
 
 
 def _title_of_lost_nodes(faults: Sequence[ReportedFault]) -> str:
@@ -352,17 +359,18 @@ CHECKS = (
                 Each.NODE,
                 severity=lambda _, fault: critical_if(fault.amount < _EXHAUSTED_BYTES),
                 value=lambda faults: format_bytes(faults[0].amount),
+                concerns=_is_too_full_for,
             ),
         ),
         (Topic.SYSTEM_SPACE,),
         validate="system.system-drive",
         changes=DRAINS,
-        endangers=(RequestAction.RESTART_NODE,),
+        endangers=(RequestAction.RESTART_NODE, RequestAction.MOVE_TO),
         code="real-fault",
         listed_as="free space on system drives",
         is_of_nodes=True,
         reads=Topic.SYSTEM_SPACE,
-        remark="Less than 10 GB is free, or 30 GB on Azure Local",
+        remark="Less than 10 GB is free, or 30 GB on Azure Local. Below 1 GB, moves there warn.",
     ),
     HealthCheck(
         "Different system drive letters",
