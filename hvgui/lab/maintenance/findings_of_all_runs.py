@@ -231,7 +231,10 @@ def _uninterrupted(
     noticed = [vm_night for vm_night in moved if vm_night.only_waits]
     unnoticed = [vm_night for vm_night in moved if not vm_night.only_waits]
     if noticed:
-        text = f"{clients_text(noticed, cluster)} They keep their connections in the simulation. {_SHORTEN_IT}"
+        connections = "They keep their connections in the simulation."
+        if has_faults or NO_HARM.with_vms(map(blackout_of, noticed)).may_hide_losses:
+            connections = "It isn't known whether they keep their connections."
+        text = f"{clients_text(noticed, cluster)} {connections} {_SHORTEN_IT}"
         yield NightFinding(FindingKind.LONG_BLACKOUT, Rating.WARNING, text, vms=tuple(vm.vm for vm in noticed))
     if unnoticed:
         finding = _unnoticed(unnoticed, has_others=bool(interrupted or noticed), is_real=is_imported(cluster))

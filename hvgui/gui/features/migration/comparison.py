@@ -183,6 +183,8 @@ def compared(vm: str, migrations: Sequence[ShownMigration]) -> Brief:
     headline = tr("{kind} has the shorter blackout", kind=tr(TASK_KINDS[shorter.series.kind]))
     if shorter.blackout_text == longer.blackout_text:
         headline = tr("Both blackouts are equally long")
+    elif shorter.blackout_ends_seconds[1] > longer.blackout_ends_seconds[0]:
+        headline = tr("Either blackout may be the shorter one")
     elif shorter.series.kind is longer.series.kind:
         headline = tr("The left blackout is shorter" if shorter is migrations[0] else "The right blackout is shorter")
     meaning = tr("{vm} is unavailable for that time.", vm=vm)

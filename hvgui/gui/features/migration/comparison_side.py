@@ -81,6 +81,12 @@ class ShownMigration:
         return marked(text, self.is_assumed and self.time_range is None)
 
     @property
+    def blackout_ends_seconds(self) -> tuple[float, float]:
+        """The shortest and the longest that the pause may be."""
+        seconds = self.series.blackout_seconds
+        return (seconds, seconds) if self.time_range is None else self.time_range.stretched(seconds)
+
+    @property
     def duration_text(self) -> str:
         """How long all of it takes."""
         if self.time_range is not None:

@@ -145,6 +145,13 @@ def forecast_with_range(blackout_seconds, slower, *, is_assumed=False):
     return forecast_of(live_task(), tasks=(task,), blackout_seconds=blackout, time_range=time_range)
 
 
+@pytest.mark.parametrize(("slower", "is_open"), [(2, False), (30, True)])
+def test_overlapping_ranges_have_no_shorter_blackout(context, slower, is_open):
+    forecasts = (forecast_with_range(1.0, slower), forecast_with_range(20.0, 2))
+    migrations = [side_with(context, forecast).selected_migration() for forecast in forecasts]
+    assert (compared("VM00", migrations).sentence == "Either blackout may be the shorter one") is is_open
+
+
 def side_with(context, forecast):
     page = opened(context)
     page.sides[0].forecast = forecast
