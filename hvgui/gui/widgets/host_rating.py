@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from PySide6.QtCore import (
     QEvent,
+    QItemSelectionModel,
     QModelIndex,
     QPersistentModelIndex,
     QPoint,
@@ -23,6 +24,7 @@ from PySide6.QtGui import (
     QFontMetrics,
     QHelpEvent,
     QKeyEvent,
+    QMouseEvent,
     QPainter,
     QPaintEvent,
     QResizeEvent,
@@ -154,6 +156,15 @@ class TargetList(QTreeWidget):
             if row.node == chosen and item is not self.currentItem():
                 self.setCurrentItem(item)
         self.blockSignals(False)
+
+    def setSelection(self, _area: QRect, _command: QItemSelectionModel.SelectionFlag) -> None:
+        """Mark the chosen row. A click changes the heights of the rows, so its place may be in another one by now."""
+        self.selectionModel().select(self.currentIndex(), QItemSelectionModel.SelectionFlag.ClearAndSelect)
+
+    def mouseMoveEvent(self, event: QMouseEvent) -> None:
+        """Don't choose the row that has slid under a pressed button."""
+        if not event.buttons():
+            super().mouseMoveEvent(event)
 
     def event(self, event: QEvent) -> bool:
         """Claim Shift+F1 before other widgets."""
