@@ -67,6 +67,7 @@ class Chart(QWidget):
         super().__init__(parent)
         self.style_of_chart = style
         self._is_assumed = False
+        self._is_estimated = False
         self._min_top = style.min_top
         self._plot: Plot | None = None
         self._drawing: Drawing | None = None
@@ -140,14 +141,17 @@ class Chart(QWidget):
         if self._plot is not None:
             self._plot.restyle(style.lines)
 
-    def mark_as_assumed(self, is_assumed: bool) -> None:
-        """Say in the title whether the lines rest on a stand-in. Call it before `draw`."""
-        if is_assumed != self._is_assumed:
+    def mark_as_assumed(self, is_assumed: bool, *, is_estimated: bool = False) -> None:
+        """Say in the title whether the lines rest on a stand-in, or else on an estimate. Call it before `draw`."""
+        if (is_assumed, is_estimated) != (self._is_assumed, self._is_estimated):
             self._is_assumed = is_assumed
+            self._is_estimated = is_estimated
             self._show_title()
 
     def _show_title(self) -> None:
         title = marked(self.style_of_chart.title, self._is_assumed)
+        if self._is_estimated and not self._is_assumed:
+            title = f"{title} (estimated)"
         self.setAccessibleName(title)
         self.legend.restyle(title, self.style_of_chart.lines)
 

@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
-from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Lun, San, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -34,6 +34,7 @@ from hvgui.gui.graphs.migration_drawing import blackout_bands, draw_stream, seri
 from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle, ShadedBand
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.model.labels.figures import is_latency_assumed, is_sample_assumed
+from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, vbox
@@ -59,7 +60,8 @@ def _memory_style(lines: tuple[LineStyle, ...], min_top_bytes: float) -> ChartSt
 
 def _mark_loads(cluster: Cluster, vm: VirtualMachine, cpu: Chart, memory: Chart) -> None:
     cpu.mark_as_assumed(is_sample_assumed(cluster, vm, Input.CPU_LOAD))
-    memory.mark_as_assumed(is_sample_assumed(cluster, vm, *MEMORY_DEMAND))
+    is_estimated = is_simulated() and source_of(cluster, Input.MEMORY_DEMAND, vm) is Source.ESTIMATED
+    memory.mark_as_assumed(is_sample_assumed(cluster, vm, *MEMORY_DEMAND), is_estimated=is_estimated)
 
 
 class MetricsPanel(GraphPanel):

@@ -83,7 +83,7 @@ def case_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | 
     remarks = [remark for remark in remarks if remark.text != quiet_line]
     if report is not None and not report.is_complete:
         remarks.insert(0, Remark(NEUTRAL, tr("You canceled the simulation. Other cases may end worse.")))
-    return Brief(headline, rating, tuple(remarks), outcome=quiet_line, figures=case_figures(outcome, rating))
+    return Brief(headline, rating, tuple(remarks), outcome=quiet_line, figures=case_figures(outcome, cluster, rating))
 
 
 def report_details(report: WhatIfReport, cluster: Cluster) -> tuple[Detail, ...]:

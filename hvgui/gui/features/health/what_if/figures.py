@@ -9,10 +9,15 @@ from collections import Counter
 from collections.abc import Iterator
 from itertools import islice
 
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.knowledge.figures import vms_with_stand_in
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.jobs.figures import whole_time
@@ -24,7 +29,7 @@ _MIN_ESTIMATE_SECONDS = 10.0
 """A shorter wait isn't worth an estimate."""
 
 
-def case_figures(outcome: WhatIfOutcome, rating: Rating) -> tuple[Figure, ...]:
+def case_figures(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -> tuple[Figure, ...]:
     """Return the figures of a case, with harm first. `rating` is that of its answer."""
     if outcome.refused:
         return ()
@@ -32,7 +37,9 @@ def case_figures(outcome: WhatIfOutcome, rating: Rating) -> tuple[Figure, ...]:
     if rating is Rating.UNKNOWN:
         is_assumed = _lacks_facts(outcome)
         return tuple(Figure(marked(figure.value, is_assumed), figure.label) for figure in figures)
-    return tuple(figures)
+    # A known fault gives the answer its color, but makes no figure more certain.
+    is_assumed = not vms_with_stand_in(cluster, Input.VM_MEMORY).isdisjoint(fate.vm for fate in outcome.fates)
+    return tuple(replace(figure, value=marked(figure.value, is_assumed)) for figure in figures)
 
 
 def _lacks_facts(outcome: WhatIfOutcome) -> bool:

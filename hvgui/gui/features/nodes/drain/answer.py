@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import (
@@ -23,6 +24,8 @@ from hvgui.cluster.results.brief import (
 )
 from hvgui.cluster.results.harm_answer import reasons_of_job
 from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.rules.knowledge.figures import vms_with_stand_in
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
@@ -128,7 +131,11 @@ def _outcome(job: DrainJob, preview: Preview, moves: Sequence[VmMove]) -> Brief:
     were_drains_seen = all(drained_vms(job.cluster, node) for node in job.nodes)
     if job.goal is Goal.FAIL_BACK and not job.backend.is_simulated and not were_drains_seen:
         return Brief(tr("The cluster knows which VMs were drained from {nodes}, but no poll does.", nodes=nodes))
-    figures = (whole_time(preview.duration_seconds, preview.time_range),)
+    time = whole_time(preview.duration_seconds, preview.time_range)
+    unread = vms_with_stand_in(job.cluster, Input.VM_MEMORY)
+    if preview.time_range is None and any(move.is_ahead and move.vm in unread for move in moves):
+        time = replace(time, value=marked(time.value))  # A range has its own mark.
+    figures = (time,)
     if job.goal is Goal.FAIL_BACK and moving < len(moves):
         headline = tr("Only {moving} of {count} VMs can move back", moving=moving, count=len(moves))
         return Brief(headline, Rating.WARNING, figures=figures)

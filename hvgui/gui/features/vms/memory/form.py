@@ -156,6 +156,9 @@ class MemoryForm(FormPage):
     def _unread_text(self) -> str:
         if rests_on_stand_in(self._job.cluster, self._outlook.shown_vm, Input.VM_MEMORY):
             return tr("Not read: its memory. The sizes below are assumed.")
+        vm = self._outlook.shown_vm
+        if vm.memory.settings.dynamic and is_assumed(self._job.cluster, entered_key("buffer_percent"), vm):
+            return tr("Not read: buffer and weight. Both are assumed.")
         return ""
 
     def _why_locked(self) -> str:
