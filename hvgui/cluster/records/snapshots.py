@@ -193,6 +193,12 @@ def checkpoint_bytes(tree: Tree, now: tuple[VirtualDisk, ...]) -> int:
     return changes_bytes + sum(snapshot.memory_bytes for snapshot in tree)
 
 
+def merged_bytes(tree: Tree, disk: VirtualDisk) -> int:
+    """Return the most that the file of a VM's disk takes once its checkpoints are merged."""
+    frozen_bytes = sum(frozen.file_bytes for one in tree for frozen in one.disks if frozen.slot == disk.slot)
+    return max(disk.file_bytes, min(disk.size_bytes, disk.file_bytes + frozen_bytes))
+
+
 def taken_text(snapshot: Snapshot) -> str:
     """Return when a snapshot was taken: its real date, or else the time on the lab's clock."""
     return snapshot.created[:16].replace("T", " ") or format_clock(snapshot.taken_ns)

@@ -11,7 +11,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.snapshots import merged_bytes
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, Profile
 from hvgui.cluster.results.brief import Remark
@@ -79,9 +80,16 @@ def _listed_host(name: str, node: Node) -> ListedHost:
     return ListedHost(name, "", cpu.model, cpu.sockets, cpu.cores_per_socket, cpu.threads_per_core, node.memory_bytes)
 
 
+def _listed_disk(vm: VirtualMachine, disk: VirtualDisk) -> ListedDisk:
+    """Return a disk with its checkpoints merged into it."""
+    frozen = (file for checkpoint in vm.snapshots for file in checkpoint.disks if file.slot == disk.slot)
+    is_fixed = any(file.kind is DiskKind.FIXED for file in (disk, *frozen))
+    return ListedDisk(disk.size_bytes, merged_bytes(vm.snapshots, disk), not is_fixed)
+
+
 def _listed_vm(vm: VirtualMachine) -> ListedVm:
     """Return a VM without its ID, by which a command could find the real one."""
-    disks = (ListedDisk(disk.size_bytes, disk.file_bytes, disk.kind is not DiskKind.FIXED) for disk in vm.disks)
+    disks = (_listed_disk(vm, disk) for disk in vm.disks)
     return ListedVm(
         vm.name,
         vm.vcpus,
@@ -182,7 +190,7 @@ def _assumptions(host: Cluster, node: Node, record: ClusterRecord) -> Iterator[R
         f"A SAN with room to spare holds all disks and a witness. Three networks have {speed} each.",
         "The VMs keep their processors, memory settings, disk sizes and load. Each is highly available, "
         "with a few clients on one network.",
-        "Checkpoints, saved states, DVD images, devices, virtual TPMs, replication and faults are left out. "
+        "Checkpoints are merged. Saved states, DVD images, devices, virtual TPMs, replication and faults are left out. "
         "On a real cluster, some of them keep a VM from moving.",
     )
     return (Remark(Rating.IN_PROGRESS, sentence) for sentence in sentences)

@@ -147,6 +147,21 @@ def drive_verdict(cluster: Cluster) -> Statement:
     if full := [finding for place in places if (finding := _full_place(cluster, place))]:
         worst = max(full, key=lambda finding: finding.severity.rating.rank)
         return stated(aspect, worst.severity.rating, worst.title, worst.consequence, worst.fix.advice, worst.kind)
+    return _growth_verdict(cluster, places)
+
+
+def filling_beside_full_drive(cluster: Cluster) -> list[Statement]:
+    """Return the verdict that further drives can fill up, if `drive_verdict` is taken by one that is full already."""
+    places = places_with_disks(cluster)
+    others = [place for place in places if not _full_place(cluster, place)]
+    if others == places:
+        return []
+    verdict = _growth_verdict(cluster, others)
+    return [verdict] if verdict.code == DRIVE_CAN_FILL else []
+
+
+def _growth_verdict(cluster: Cluster, places: Sequence[StoragePlace]) -> Statement:
+    aspect = Aspect.HOST_DRIVES
     room = {place: room_bytes for place in places if (room_bytes := usable_room(cluster, place)) is not None}
     growth = {place: growth_ahead(cluster, place) for place in room}
     tightest_first = sorted(room, key=lambda place: room[place] - growth[place])

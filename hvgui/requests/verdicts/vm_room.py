@@ -22,6 +22,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
 from hvgui.cluster.records.failover import AffinityRules
 from hvgui.cluster.records.gaps import FactGap, Question
+from hvgui.cluster.records.snapshots import merged_bytes
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import DiskKind, Volume, VolumeState
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, CurveKind, GuestMemory, Load, LoadCurve, MemorySettings
@@ -116,17 +117,12 @@ def _memory_bytes(vm: VirtualMachine) -> int:
 
 def _disk_bytes(vm: VirtualMachine) -> int:
     """Return what a VM's disks take once their checkpoints are merged. A pass-through disk counts with its size."""
-    frozen_bytes = Counter[object]()
-    for snapshot in vm.snapshots:
-        for disk in snapshot.disks:
-            frozen_bytes[disk.slot] += disk.file_bytes
     total_bytes = 0
     for disk in vm.disks:
         if disk.kind is DiskKind.PHYSICAL:
             total_bytes += disk.size_bytes
         else:
-            merged_bytes = min(disk.size_bytes, disk.file_bytes + frozen_bytes[disk.slot])
-            total_bytes += max(disk.file_bytes, merged_bytes)
+            total_bytes += merged_bytes(vm.snapshots, disk)
     return total_bytes
 
 

@@ -143,3 +143,16 @@ def test_unread_fact_of_the_host_keeps_the_lab_from_a_yes(withhold: Callable[[Js
     assert [gap.topic for gap in open_gaps(cluster)].count(topic) == 1
     assert Rating.UNKNOWN in _ratings(tried)
     assert assess(cluster).n_minus_1 != "yes"
+
+
+@pytest.mark.parametrize(("kind", "base_gib", "merged_gib"), [("Dynamic", 60, 72), ("Fixed", 127, 127)])
+def test_checkpoint_is_merged_into_its_base_disk(kind: str, base_gib: int, merged_gib: int) -> None:
+    inventory = _with_vms(desktop(), 1)
+    (vm,) = inventory["vms"]
+    base = vm["HardDrives"][0] | {"VhdType": kind, "FileSize": base_gib * GIB}
+    child = {"Path": base["Path"].replace(".vhdx", "_1.avhdx"), "ParentPath": base["Path"]}
+    vm["HardDrives"] = [base | child | {"VhdType": "Differencing", "FileSize": 12 * GIB}]
+    vm["ParentSnapshotId"] = "2fb4bc51-2517-40da-8147-db37d8042a19"
+    vm["Checkpoints"] = [{"Name": "Before", "Id": vm["ParentSnapshotId"], "State": "Off", "HardDrives": [base]}]
+    (disk,) = _tried(inventory).record.vms[0].disks
+    assert (disk.kind.name, disk.file_bytes // GIB) == (kind.upper(), merged_gib)

@@ -12,10 +12,11 @@ from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.health.catalogue import checks_of
 from hvgui.cluster.rules.health.check import FaultRule
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.requests.health.report import HealthReport
-from one_host import half_read, host_file, host_record, server
+from one_host import desktop, half_read, host_file, host_record, server
 from withheld_facts import ABSENT, Fact, all_facts, cluster_of, sound_host
 
 CLUSTER_WORDS = re.compile(r"quorum|witness|\bN-1\b|drain|fails? over|(?<!test )failover|other node", re.IGNORECASE)
@@ -105,3 +106,14 @@ def test_card_that_a_bad_value_changes_is_not_good_without_the_fact(fact: Fact) 
     good = {card.key for card in report.cards if card.rating is Rating.GOOD}
     is_named = report.not_checked != first_look(cluster_of(fact.sound())).not_checked
     assert fact.is_settled or is_named or good.isdisjoint(endangered)
+
+
+@pytest.mark.parametrize(("free_of_c", "names"), [(80, ["DEV1"]), (300, [])])
+@pytest.mark.parametrize("free_of_d", [20, 250, 1500])
+def test_drive_that_can_fill_is_found_however_full_another_is(free_of_c: int, free_of_d: int, names: list[str]) -> None:
+    inventory = desktop()  # The disk of DEV1 on C: can grow by 89 GB.
+    for drive, free in zip(inventory["hosts"][0]["Drives"], (free_of_c, free_of_d), strict=True):
+        drive["FreeSpace"] = free * GIB
+    report = check_health(new_world(host_record(inventory), 1))
+    found = [finding for finding in report.findings if finding.kind == "drive-can-fill"]
+    assert [one.name for finding in found for one in finding.objects] == names

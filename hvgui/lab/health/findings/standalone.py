@@ -68,7 +68,10 @@ def host_coverage(evidence: HealthEvidence) -> tuple[list[str], list[str]]:
 def host_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     """Yield the findings on a standalone host's verdicts. A cluster has none."""
     cluster = evidence.cluster
-    for verdict in _verdicts(evidence):
+    verdicts = _verdicts(evidence)
+    if cluster.is_standalone:
+        verdicts += host_statements.filling_beside_full_drive(cluster)
+    for verdict in verdicts:
         if verdict.code not in _SEVERITIES:
             continue
         finding = as_finding(verdict, verdict.code, of_vms(cluster, verdict.vms), Urgency.SOMEDAY)
