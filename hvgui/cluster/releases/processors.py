@@ -40,11 +40,20 @@ class Processor(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     )
     slat: bool = True
     """Second level address translation: Intel's Extended, AMD's Nested Page Tables."""
+    single_thread_cores: int = 0
+    """The cores of each socket that have one thread only, such as the efficient cores of a hybrid processor."""
 
     @property
     def logical(self) -> int:
         """Return the number of logical processors."""
-        return self.sockets * self.cores_per_socket * self.threads_per_core
+        full_cores = max(0, self.cores_per_socket - self.single_thread_cores)
+        return self.sockets * (self.cores_per_socket + full_cores * (self.threads_per_core - 1))
+
+    @property
+    def shape(self) -> str:
+        """Return sockets, cores and threads as a product."""
+        threads = f"1 or {self.threads_per_core}" if self.single_thread_cores else self.threads_per_core
+        return f"{self.sockets} × {self.cores_per_socket} × {threads}"
 
     @property
     def supports_slat(self) -> bool:
@@ -67,6 +76,7 @@ class ProcessorModel(msgspec.Struct, frozen=True):
     slat: bool
     virtualises: bool = True
     """Whether it has Intel VT or AMD-V, which Hyper-V needs."""
+    single_thread_cores: int = 0
 
     def processor(self, sockets: int | None = None) -> Processor:
         """Return the processors of a node with this many sockets. None: the usual number."""
@@ -78,6 +88,7 @@ class ProcessorModel(msgspec.Struct, frozen=True):
             threads_per_core=self.threads_per_core,
             features=self.features,
             slat=self.slat,
+            single_thread_cores=self.single_thread_cores,
         )
 
 

@@ -71,7 +71,10 @@ def new_root(cluster: Cluster, place: StoragePlace, *, beside: VirtualMachine | 
 
 
 def folder_on_drive(cluster: Cluster, drive: NodeDrive, beside: VirtualMachine | None = None) -> str:
-    """Return the folder to enter for a drive: that of the VM's disk there, a default of the host, or else its root."""
+    """Return the folder to enter for a drive: that of the VM's disk there, a default of the host, or else its root.
+
+    A standalone host's drive may be its system drive, whose root is no place for disks.
+    """
     disks = () if beside is None else beside.disks
     disks_there = (disk for disk in disks if drive_of(cluster, disk) == drive and not is_doubtful(cluster, disk))
     node = cluster.nodes[drive.node]
@@ -81,7 +84,7 @@ def folder_on_drive(cluster: Cluster, drive: NodeDrive, beside: VirtualMachine |
         is_there = is_on_own_drive(cluster, node.id, folder) and drive_at(cluster, node.id, folder) == drive
         if is_there and not folder.endswith(":"):
             return folder
-    return drive.path
+    return f"{tidy_folder(drive.path)}\\VMs" if cluster.is_standalone else drive.path
 
 
 def shared_place(cluster: Cluster, disks: Iterable[VirtualDisk] = ()) -> StoragePlace | None:

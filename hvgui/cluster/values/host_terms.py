@@ -15,6 +15,8 @@ _HOST_TERMS = {
     "The node ": "The host ",
     "The nodes can": "The host can",
     " on every node": "",
+    ", or select another node": "",
+    "Select another node, or start": "Start",
     "Cluster Events": "Events",
 }
 

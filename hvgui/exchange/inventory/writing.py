@@ -261,7 +261,7 @@ def _host(record: ClusterRecord, node: Node) -> dict[str, Value]:
         "Name": processor.model,
         "Manufacturer": {"Intel": "GenuineIntel", "AMD": "AuthenticAMD"}.get(processor.vendor, processor.vendor),
         "NumberOfCores": processor.cores_per_socket,
-        "NumberOfLogicalProcessors": processor.cores_per_socket * processor.threads_per_core,
+        "NumberOfLogicalProcessors": processor.logical // processor.sockets,
         "SecondLevelAddressTranslationExtensions": processor.slat,
     }
     return {

@@ -77,7 +77,8 @@ def host_as_cluster(host: Cluster) -> HostAsCluster:
 
 def _listed_host(name: str, node: Node) -> ListedHost:
     cpu = node.processor
-    return ListedHost(name, "", cpu.model, cpu.sockets, cpu.cores_per_socket, cpu.threads_per_core, node.memory_bytes)
+    host = ListedHost(name, "", cpu.model, cpu.sockets, cpu.cores_per_socket, cpu.threads_per_core, node.memory_bytes)
+    return replace(host, single_thread_cores=cpu.single_thread_cores)
 
 
 def _listed_disk(vm: VirtualMachine, disk: VirtualDisk) -> ListedDisk:

@@ -292,4 +292,5 @@ def _processor(host: ListedHost) -> Processor:
         host.cores_per_socket,
         host.threads_per_core,
         assumed_features(vendor, host.model),
+        single_thread_cores=host.single_thread_cores,
     )

@@ -489,6 +489,7 @@ class ListedHost(msgspec.Struct, frozen=True, gc=False):
     memory_bytes: int
     manufacturer: str = ""
     server: str = ""
+    single_thread_cores: int = 0
 
 
 class ListedDatastore(msgspec.Struct, frozen=True, gc=False):

@@ -68,6 +68,8 @@ def shown_processors(cluster: Cluster, processor: Processor, taken_from: Node | 
     sockets = counted(processor.sockets, "{count} socket", "{count} sockets")
     cores = counted(processor.cores_per_socket, "{count} core", "{count} cores")
     threads = counted(processor.threads_per_core, "{count} thread", "{count} threads")
+    if processor.single_thread_cores:
+        threads = tr("1 or {threads}", threads=threads)
     return ShownProcessors(f"{sockets} × {cores} × {threads} = {count}", note, processor, used_count, is_refused)
 
 
@@ -247,9 +249,10 @@ def _with_cores(socket: QRectF, processor: Processor, grid: _SocketGrid, line: i
     block.moveCenter(room.center())
     cores = _divided(block, processor.cores_per_socket, grid.core_columns, _CORE_GAP)
     threads = []
-    for core in cores:
+    for place, core in enumerate(cores):
+        is_single = place >= len(cores) - processor.single_thread_cores
         inside = core.adjusted(_CORE_PADDING, _CORE_PADDING, -_CORE_PADDING, -_CORE_PADDING)
-        threads += _divided(inside, processor.threads_per_core, 1, 1)
+        threads += _divided(inside, 1 if is_single else processor.threads_per_core, 1, 1)
     return PlacedSocket(socket, tuple(cores), tuple(threads))
 
 

@@ -217,10 +217,15 @@ def _troubled(looks: Mapping[Ref, Look]) -> dict[Ref, Rating]:
     return {ref: rating for rating in (Rating.BAD, Rating.WARNING) for ref in looks if looks[ref].rating is rating}
 
 
+def _with_colon(name: str) -> str:
+    """A drive's name has one already."""
+    return name.removesuffix(":") + ":"
+
+
 def _of_troubled(view: ClusterView, title: str, troubled: dict[Ref, Rating]) -> Status:
     """Return a status that lists these objects, with a button that shows the first."""
     findings = tuple(
-        Remark(tone, f"{ref_name(view.cluster, ref)}: {_state_words(ref, look_of(view.cluster, ref))}.")
+        Remark(tone, f"{_with_colon(ref_name(view.cluster, ref))} {_state_words(ref, look_of(view.cluster, ref))}.")
         for ref, tone in islice(troubled.items(), _MAX_LISTED_TROUBLES)
     )
     worst = next(iter(troubled))

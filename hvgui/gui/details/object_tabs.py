@@ -8,10 +8,8 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import VirtualSwitch
-from hvgui.cluster.records.storage import NodeDrive
 from hvgui.cluster.rules.fault_domains import nodes_in, sans_in
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
-from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import (
     Kind,
@@ -39,8 +37,8 @@ from hvgui.gui.tables.storage_columns import (
     VOLUME_TABLE,
 )
 from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, stored_file_rows
-from hvgui.gui.tables.table_model import TableKind
-from hvgui.gui.tables.vm_columns import VM_TABLE
+from hvgui.gui.tables.table_model import Column, TableKind
+from hvgui.gui.tables.vm_columns import START_ACTION_COLUMN, VM_TABLE
 
 Rows = Callable[[Ref, ClusterView], Iterable[Ref]]
 
@@ -165,17 +163,10 @@ def _drives_of_host(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     return storage_of_host(cluster_view.cluster)
 
 
-def _vms_on_drive(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    drive = record_of(cluster_view.cluster, ref)
-    if not isinstance(drive, NodeDrive):
-        return ()
-    return map(vm_ref, StoragePlace.on_drive(drive).vms_in(cluster_view.cluster))
-
-
-def _without(table: TableKind, column_id: str) -> TableKind:
+def _without(table: TableKind, column_id: str, *added: Column) -> TableKind:
     """Return a table for a standalone host, without a column on nodes. It has its own settings."""
     columns = tuple(column for column in table.columns if column.id != column_id)
-    return msgspec.structs.replace(table, id=f"{table.id} of host", columns=columns)
+    return msgspec.structs.replace(table, id=f"{table.id} of host", columns=(*columns, *added))
 
 
 _STORAGE_TABS = ObjectTabs(((STORED_FILE_TABLE, stored_file_rows),), volume=True, graphs=True, properties=True)
@@ -207,14 +198,14 @@ PAGES: dict[Kind, ObjectTabs] = {
     Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), summary=True, graphs=True, snapshots=True),
 }
 """The tabs of every kind of object in the tree."""
-_HOST_VM_TABLE = _without(VM_TABLE, "owner")
+_HOST_VM_TABLE = _without(VM_TABLE, "owner", START_ACTION_COLUMN)
 PAGES_OF_HOST = {
     Kind.CLUSTER: ObjectTabs(overview=True, health=True, capacity=True, graphs=True, memory=True, properties=True),
     Kind.SERVICES: ObjectTabs(((_HOST_VM_TABLE, _all_vms),)),
     Kind.FOLDER: ObjectTabs(((_HOST_VM_TABLE, _vms_in),)),
     Kind.SEARCH: ObjectTabs(((_HOST_VM_TABLE, _vms_in),)),
     Kind.STORAGE: ObjectTabs(((HOST_DRIVE_TABLE, _drives_of_host), (FILE_TABLE, _files))),
-    Kind.LOCAL_DRIVE: ObjectTabs(((_HOST_VM_TABLE, _vms_on_drive),)),
+    Kind.LOCAL_DRIVE: ObjectTabs(((_without(STORED_FILE_TABLE, "owner"), stored_file_rows),)),
     Kind.SWITCHES: ObjectTabs(((_without(SWITCH_TABLE, "nodes"), _switches),)),
     Kind.SWITCH: ObjectTabs(((_without(CONNECTED_VM_TABLE, "owner"), _vms_on_switch),), summary=True),
 }

@@ -31,7 +31,9 @@ class OwnClusterDialog(QuestionDialog):
         self.way = options("own cluster way", "", "read-cluster", choices)
         sentence = tr("How do you want to begin?")
         title = tr("Your own cluster")
-        super().__init__(parent, sentence, name="own cluster", verb=tr("Continue"), title=title, field=self.way)
+        note = tr("One computer with Hyper-V will do in place of a cluster.")
+        verb = tr("Continue")
+        super().__init__(parent, sentence, name="own cluster", verb=verb, title=title, note=note, field=self.way)
         self._services = services
         self.accepted.connect(self._go_on)
 

@@ -199,7 +199,7 @@ class StartPage(QScrollArea):
         grid.addWidget(Label(tr("Bring your own"), self._column, role="section"), 0, 0)
         computer = self._computer_card() if has_hyper_v() else None
         own = OfferCard(
-            tr("Your own cluster"), tr("Import it, or watch it live"), "own", "plug-connected", self._column
+            tr("Your own cluster"), tr("Or one computer with Hyper-V"), "own", "plug-connected", self._column
         )
         own.clicked.connect(self.own_cluster_wanted)
         first_row = 1

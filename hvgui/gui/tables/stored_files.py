@@ -9,7 +9,7 @@ from PySide6.QtCore import QObject
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.storage import DetachedDisk, VirtualDisk
+from hvgui.cluster.records.storage import DetachedDisk, NodeDrive, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
@@ -23,7 +23,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of
-from hvgui.gui.model.objects import Kind, Ref, file_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, file_ref, record_of, vm_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Gauge
@@ -32,9 +32,12 @@ from hvgui.gui.tables.table_model import Column, Number, TableKind, quiet
 
 
 def storage_place_at(cluster: Cluster, ref: Ref) -> StoragePlace:
-    """Return where the files of a volume or LUN are. Those of a LUN with a volume are on that volume."""
+    """Return where the files of a volume, LUN or drive are. Those of a LUN with a volume are on that volume."""
     if ref.kind is Kind.VOLUME:
         return StoragePlace(VolumeId(ref.number))
+    if ref.kind is Kind.LOCAL_DRIVE:
+        drive = record_of(cluster, ref)
+        return StoragePlace.on_drive(drive) if isinstance(drive, NodeDrive) else StoragePlace()
     for volume in cluster.volumes.values():
         if volume.lun == ref.number:
             return StoragePlace(volume.id)
@@ -85,7 +88,7 @@ class StoredFileTable(RecordTable):
 
 def table_for(kind: TableKind, cluster_view: ClusterView, parent: QObject | None = None) -> RecordTable:
     """Return the model for any kind of table of the cluster's objects."""
-    if kind is STORED_FILE_TABLE:
+    if kind.id.startswith(STORED_FILE_TABLE.id):
         return StoredFileTable(kind, cluster_view, parent)
     return RecordTable(kind, cluster_view, parent)
 

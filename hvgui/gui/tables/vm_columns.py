@@ -6,6 +6,8 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
@@ -19,6 +21,7 @@ from hvgui.cluster.rules.dynamic_memory import (
     pressure,
 )
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     MEMORY_DEMAND,
     rests_on_stand_in,
@@ -159,6 +162,12 @@ def _memory_tip(view: ClusterView, vm: VirtualMachine) -> str:
 
 def _disk_bytes(_view: ClusterView, vm: VirtualMachine) -> int | None:
     return sum(disk.size_bytes for disk in vm.disks) or None
+
+
+def _start_action(view: ClusterView, vm: VirtualMachine) -> str:
+    if not source_of(view.cluster, OptionalSetting.START_ACTION, vm).is_known:
+        return tr("Not read")
+    return label(vm.automatic.start).capitalize()
 
 
 def _assigned_bytes(view: ClusterView, vm: VirtualMachine) -> float | None:
@@ -419,3 +428,5 @@ VM_TABLE = TableKind(
     ),
     empty="No virtual machines.",
 )
+START_ACTION_COLUMN = Column("start-action", "Automatic start action", _start_action, 20)
+"""Only on a standalone host. A cluster starts its VMs itself."""

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any, cast
 
 from msgspec.structs import replace
-from PySide6.QtCore import QEvent, Qt
+from PySide6.QtCore import QCoreApplication, QEvent, Qt
 from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QFrame, QWidget
 
@@ -37,6 +37,8 @@ _WIDTH = 520
 
 class QuestionDialog(SecondaryWindow):
     """A Question. It's modal but doesn't block, and emits `accepted` when the main button is pressed."""
+
+    _is_fit_due = False
 
     def __init__(
         self,
@@ -113,7 +115,12 @@ class QuestionDialog(SecondaryWindow):
         """Keep the size that the buttons and the text need. Wrapped labels only know theirs once they have a width."""
         is_handled = super().event(event)
         if event.type() == QEvent.Type.LayoutRequest and self.isVisible() and self.hasHeightForWidth():
-            self.fit_to_text()
+            # Resized while the window manager is still placing it, a window can end up in the screen's corner.
+            self._is_fit_due = not self.windowHandle().isExposed()
+            if not self._is_fit_due:
+                self.fit_to_text()
+        elif event.type() == QEvent.Type.Paint and self._is_fit_due:
+            QCoreApplication.postEvent(self, QEvent(QEvent.Type.LayoutRequest))
         return is_handled
 
     def fit_to_text(self) -> None:

@@ -96,6 +96,7 @@ _RANGES: dict[str, tuple[float, float]] = {
     "sockets": (1, 256),
     "spread": (0, 0.9),
     "storage_simultaneous": (1, 1000),
+    "single_thread_cores": (0, 1024),
     "threads_per_core": (1, 8),
     "tip": (1, 2**31),
     "to_hour": (0, 23),

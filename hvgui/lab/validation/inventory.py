@@ -65,7 +65,7 @@ def _system_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
 
 def _processor_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     processor = node.processor
-    shape = f"{processor.sockets} × {processor.cores_per_socket} × {processor.threads_per_core}"
+    shape = processor.shape
     slat = "yes" if processor.slat else "no"
     cells = _cells_if_known(subject, node, bases.PROCESSORS, processor.model, shape, str(processor.logical), slat)
     virtualization = _cell_unless_imported(subject, "yes") if node.hardware_virtualisation else "no"

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.new_files import is_stand_in, new_root
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_compared_bytes
@@ -90,7 +91,8 @@ def node_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
     are_processors_read = not source_of(cluster, Input.NODE_PROCESSORS, node).is_guess
     if vm.memory.settings.startup_bytes > node.memory_bytes and not is_memory_read:
         text = f"The memory of {node.name} wasn't read, so it isn't known whether it can have {vm.name}."
-        yield warning("node-too-small", text, "Look that up first, or select another node.")
+        remedy = in_host_terms("Look that up first, or select another node.", is_standalone=cluster.is_standalone)
+        yield warning("node-too-small", text, remedy)
     elif vm.memory.settings.startup_bytes > node.memory_bytes:
         installed, needed = format_compared_bytes(node.memory_bytes, vm.memory.settings.startup_bytes)
         text = f"Can't import {vm.name} because it has {needed} of memory, and {node.name} has {installed} in all."
@@ -251,7 +253,8 @@ def _start_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]
     if vm.memory_bytes > cluster.free_bytes_on(vm.owner) and doubt_on_free_memory(cluster, vm.owner) is None:
         for problem in start_problems(cluster, vm):
             if problem.code == "memory":
-                yield warning("will-not-start", problem.message, "Select another node, or start it later.")
+                remedy = in_host_terms("Select another node, or start it later.", is_standalone=cluster.is_standalone)
+                yield warning("will-not-start", problem.message, remedy)
     for problem in numa_problems(cluster, vm, vm.owner, starts=True):
         yield warning("will-not-start", problem.message, problem.remedy)
     yield from first_start_warnings(cluster, vm)

@@ -18,6 +18,7 @@ from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.switches import inner_switches, lacking_switches
+from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
@@ -89,7 +90,8 @@ def switch_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     problems = []
     for name in lacking_switches(cluster, vm, to):
         text = f"{node} has no virtual switch named {name}, which {vm.name} uses."
-        problems.append(Problem("no-switch", text, "Add the switch there, or select another node."))
+        remedy = in_host_terms("Add the switch there, or select another node.", is_standalone=cluster.is_standalone)
+        problems.append(Problem("no-switch", text, remedy))
     if problems or to == vm.owner:
         return tuple(problems)
     for switch in inner_switches(cluster, vm):
@@ -175,6 +177,8 @@ def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[
 
 
 def _memory_remedy(cluster: Cluster) -> str:
+    if cluster.is_standalone:
+        return "Shut down another VM first, or lower the startup memory."
     saving = next((node.name for node in cluster.nodes.values() if node.saves_power), None)
     if saving is not None:
         return f"Power on {saving}, which was turned off by power optimization, or free memory on this node."
@@ -288,7 +292,8 @@ def joint_reserve_problems(cluster: Cluster, vms: Sequence[VirtualMachine], node
         f"{list_names(names)} {plural(len(names), 'reserves', 'reserve')} {wanted / 100:g} processors, but others have "
         f"already reserved {reserved / 100:g} of {logical} on {cluster.nodes[node].name}."
     )
-    return (Problem("reserves", text, "Lower one of the reserves, or select another node."),)
+    remedy = in_host_terms("Lower one of the reserves, or select another node.", is_standalone=cluster.is_standalone)
+    return (Problem("reserves", text, remedy),)
 
 
 # The start order

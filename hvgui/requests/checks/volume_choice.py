@@ -202,7 +202,10 @@ def volume_options(
         if beside is not None and destination.holds_any(cluster, beside.disks):
             option = msgspec.structs.replace(option, home_of=beside.name)
         options.append(option)
-    return sorted(options, key=_rank)
+    options.sort(key=_rank)
+    if cluster.is_standalone:  # No drive binds a VM more than another, so room comes first.
+        options.sort(key=lambda option: (bool(option.obstacle), option.rating.is_trouble))
+    return options
 
 
 def _with_destinations(

@@ -97,7 +97,10 @@ def most_common_vm(cluster: Cluster) -> VmId | None:
             sizes.setdefault((_memory_bytes(vm), vm.vcpus), []).append(vm)
     if not sizes:
         return None
-    alike = max(sizes.values(), key=lambda vms: (len(vms), -vms[0].id))
+    counts = Counter({size: len(vms) for size, vms in sizes.items()})
+    if cluster.is_standalone:  # It has few VMs, and many of them are off.
+        counts = Counter((_memory_bytes(vm), vm.vcpus) for vm in cluster.vms.values() if vm.can_run)
+    alike = sizes[max(sizes, key=lambda size: (counts[size], -sizes[size][0].id))]
     middle_bytes = sorted(map(_disk_bytes, alike))[len(alike) // 2]
     return next(vm.id for vm in alike if _disk_bytes(vm) == middle_bytes)
 

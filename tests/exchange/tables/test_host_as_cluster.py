@@ -156,3 +156,12 @@ def test_checkpoint_is_merged_into_its_base_disk(kind: str, base_gib: int, merge
     vm["Checkpoints"] = [{"Name": "Before", "Id": vm["ParentSnapshotId"], "State": "Off", "HardDrives": [base]}]
     (disk,) = _tried(inventory).record.vms[0].disks
     assert (disk.kind.name, disk.file_bytes // GIB) == (kind.upper(), merged_gib)
+
+
+@pytest.mark.parametrize(("cores", "logical"), [(12, 20), (10, 12), (24, 32), (8, 16), (8, 8)])
+def test_cores_and_logical_processors_stay_as_they_were_read(cores: int, logical: int) -> None:
+    inventory = desktop()
+    inventory["hosts"][0]["Processors"][0] |= {"NumberOfCores": cores, "NumberOfLogicalProcessors": logical}
+    inventory["hosts"][0]["VMHost"]["LogicalProcessorCount"] = logical
+    nodes = (*host_record(inventory).nodes, *_tried(inventory).record.nodes)
+    assert {(node.processor.cores_per_socket, node.processor.logical) for node in nodes} == {(cores, logical)}

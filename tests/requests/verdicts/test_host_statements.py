@@ -14,6 +14,8 @@ from hvgui.cluster.values.units import GIB
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.verdicts.host_statements import HOST_ASPECTS
+from hvgui.requests.verdicts.vm_room import most_common_vm
+from hvgui.requests.vms.lifecycle import StartVm
 from one_host import desktop, half_read, host_record, server
 
 Json = dict[str, Any]
@@ -114,3 +116,24 @@ def test_restart_verdict_is_not_good_when_a_vm_may_stay_off(spoil: Callable[[Jso
     inventory = server()
     spoil(inventory)
     assert verdict(inventory, Aspect.HOST_RESTART)[0].code == code
+
+
+def test_most_common_size_counts_the_vms_that_are_off() -> None:
+    inventory = desktop()
+    like_web = {key: value for key, value in vm_of(inventory, "WEB1").items() if key.startswith(("Memory", "Dynamic"))}
+    vm_of(inventory, "TEST1").update(like_web, MemoryAssigned=0)
+    for name in ("WEB1", "TEST1"):
+        vm_of(inventory, name)["DynamicMemoryEnabled"] = False
+    cluster = Cluster(host_record(inventory))
+    assert cluster.vms[most_common_vm(cluster)].name == "WEB1"
+
+
+def test_refused_start_advises_no_other_node() -> None:
+    inventory = desktop()
+    vm_of(inventory, "TEST1").update(MemoryStartup=24 * GIB, MemoryMaximum=24 * GIB)
+    vm_of(inventory, "TEST1")["NetworkAdapters"][0]["SwitchName"] = "Gone"
+    cluster = Cluster(host_record(inventory))
+    stopped = next(vm for vm in cluster.vms.values() if not vm.is_running)
+    remedies = {problem.code: problem.remedy for problem in StartVm(stopped.id).check(cluster)}
+    assert {"memory", "no-switch"} <= remedies.keys()
+    assert [remedy for remedy in remedies.values() if "node" in remedy] == []

@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QAbstractButton, QComboBox, QDialog, QLineEdit, QW
 from every_dialog import open_dialogs
 from every_text import in_dialogs, in_menus, on_page, rows_of_tree
 from followed_window import FollowedWindow
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.cluster.results.rating import Rating
@@ -19,7 +20,9 @@ from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.exchange.reports.capacity_report import capacity_html
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.gui.commands.availability import verdict
+from hvgui.gui.details.status_line import StatusLine
 from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
+from hvgui.gui.features.storage.disks.add_disk.choices import lasting_home, ranked_places
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref, storage_of_host
@@ -211,3 +214,34 @@ def test_this_computer_only_fills_in_its_name(
     dialog = user.sees(QDialog)
     assert (_name_in(dialog), user.app.bridge) == ("localhost", None)
     dialog.close()
+
+
+@pytest.mark.parametrize(("free_gib", "drive", "folder"), [(1500, "d:", ""), (40, "c:", "C:\\VMs")])
+def test_new_disk_stays_on_its_vms_drive_while_that_has_room(free_gib: int, drive: str, folder: str) -> None:
+    inventory = desktop()
+    inventory["hosts"][0]["Drives"][1]["FreeSpace"] = free_gib * GIB
+    inventory["hosts"][0]["VMHost"] |= {"VirtualMachinePath": "D:\\VMs", "VirtualHardDiskPath": "D:\\VMs"}
+    cluster = Cluster(host_record(inventory))
+    vm = next(vm for vm in cluster.vms.values() if vm.name == "WEB1")
+    best = ranked_places(cluster, vm, GIB)[0]
+    assert (best.drive[:2], best.folder, lasting_home(cluster, vm)) == (drive, folder, None)
+
+
+def test_pages_say_how_full_a_drive_is_what_vms_take_there_and_which_start(
+    qtbot: LockstepBot, furnished: Furnish
+) -> None:
+    inventory = desktop()
+    inventory["hosts"][0]["Drives"][1]["FreeSpace"] = 40 * GIB
+    inventory["vms"][0]["AutomaticStartAction"] = "Nothing"
+    app = furnished(host_record(inventory))
+
+    def texts_of(ref: Ref) -> str:
+        return "\n".join(shown.text for shown in on_page(qtbot, app, ref))
+
+    panes = app.window.panes
+    panes.show_tab(Ref(Kind.CLUSTER), "health")
+    qtbot.wait_for_answers()
+    banner = panes.details.findChild(StatusLine).calm.of_failures()
+    assert banner.title.split() == ["D:", "98", "%", "full"]
+    assert re.search(r"^38\sGB$", texts_of(list(storage_of_host(app.bridge.cluster))[1]), re.MULTILINE)
+    assert "Do nothing" in texts_of(Ref(Kind.SERVICES))

@@ -65,7 +65,7 @@ _FIELDS_OF_FACTS = {
     "failover period": "period_hours",
     "failback": "failback from_hour to_hour",
     "anti-affinity": "anti_affinity",
-    "logical processors": "sockets cores_per_socket threads_per_core",
+    "logical processors": "sockets cores_per_socket threads_per_core single_thread_cores",
     "processor model": "processor.model features",
     "vote": "may_vote",
     "place": "site rack chassis",

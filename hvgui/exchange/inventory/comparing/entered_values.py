@@ -211,7 +211,8 @@ class _Transfers:
 
     def _processors(self, new: Node, old: Node) -> Node | None:
         """Copy only the number of processors, because the running VMs depend on the newly read features."""
-        counts = {name: getattr(old.processor, name) for name in ("sockets", "cores_per_socket", "threads_per_core")}
+        names = ("sockets", "cores_per_socket", "threads_per_core", "single_thread_cores")
+        counts = {name: getattr(old.processor, name) for name in names}
         is_enough = all(vm.vcpus <= old.processor.logical for vm in self._newer.vms if vm.owner == new.id)
         if is_enough:
             return replace(new, processor=replace(new.processor, **counts))

@@ -204,6 +204,7 @@ class InventoryNodes:
             logical = node.processor.logical
             if logical > 1 and logical != processor.logical:
                 processor = replace(processor, sockets=1, cores_per_socket=logical, threads_per_core=1)
+                processor = replace(processor, single_thread_cores=0)
             elif logical == 1:
                 cores = processor.cores_per_socket * StandIns.node_cores_factor
                 processor = replace(processor, cores_per_socket=cores)
@@ -254,7 +255,11 @@ class InventoryNodes:
         if not logical_per_socket:
             self._findings.came_from(Input.NODE_PROCESSORS, self._ids[short_name(name)], _WITHOUT_THREADS)
         threads = max(1, logical_per_socket // cores)
-        self._compare_counts(name, sockets, len(sockets) * cores * threads, logical)
+        single_cores = 0
+        if cores < logical_per_socket < 2 * cores:  # A hybrid processor
+            threads = 2
+            single_cores = 2 * cores - logical_per_socket
+        self._compare_counts(name, sockets, len(sockets) * (cores * threads - single_cores), logical)
         if not self.is_standalone:  # The features only matter when VMs move.
             self._findings.assumed(
                 "Windows doesn't list processor features. They were inferred from the processor name.",
@@ -264,7 +269,8 @@ class InventoryNodes:
         # Windows says "no" once Hyper-V runs, whatever the processor has: the hypervisor hides it.
         reports_slat = first.flag("SecondLevelAddressTranslationExtensions")
         slat = bool(reports_slat) or assumed_slat(vendor, model)
-        return Processor(model or f"{vendor} processor", vendor, len(sockets), cores, threads, features, slat)
+        model = model or f"{vendor} processor"
+        return Processor(model, vendor, len(sockets), cores, threads, features, slat, single_cores)
 
     def _compare_counts(self, name: str, sockets: list[PsObject], assumed: int, hyper_v_count: int | None) -> None:
         # The lab takes every socket to be like the first, and Hyper-V to use them all.

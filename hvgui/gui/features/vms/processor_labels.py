@@ -41,13 +41,7 @@ def slat_text(processor: Processor) -> str:
 def logical_text(cluster: Cluster, node: Node) -> str:
     """Describe what a node's logical processors consist of, and how many of them Hyper-V uses."""
     processor, limits = node.processor, cluster.profile.limits
-    shape = tr(
-        "{all} ({sockets} × {cores} × {threads})",
-        all=processor.logical,
-        sockets=processor.sockets,
-        cores=processor.cores_per_socket,
-        threads=processor.threads_per_core,
-    )
+    shape = f"{processor.logical} ({processor.shape})"
     if not is_layout_known(cluster, node):
         shape = str(processor.logical)
     if not limits.windows_logical_processors:

@@ -191,7 +191,8 @@ def local_drive_look(drive: NodeDrive) -> Look:
     look = Look(tr("Online"), Kind.LOCAL_DRIVE.icon, Rating.GOOD, is_quiet=True)
     if drive.size_bytes is None or drive.free_bytes is None:
         return look.with_remark(tr("Not read" if drive.free_bytes is None else "Partly read"), Rating.UNKNOWN)
-    rating = rating_of_share(1 - drive.free_bytes / max(1, drive.size_bytes))
+    used_share = 1 - drive.free_bytes / max(1, drive.size_bytes)
+    rating = rating_of_share(used_share)
     if rating is Rating.GOOD:
         return look
-    return look.with_remark(tr("Full" if rating is Rating.BAD else "Nearly full"), rating)
+    return look.with_remark(tr("{share} full", share=format_percent(used_share)), rating)

@@ -135,6 +135,7 @@ def _as_model(installed: Processor) -> ProcessorModel:
         threads_per_core=installed.threads_per_core,
         features=installed.features,
         slat=installed.supports_slat,
+        single_thread_cores=installed.single_thread_cores,
     )
 
 

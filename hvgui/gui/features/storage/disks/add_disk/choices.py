@@ -28,6 +28,8 @@ def ranked_places(cluster: Cluster, vm: VirtualMachine, needed_bytes: int) -> li
     """Return where the VM could have new files, best first."""
     local = local_destination(cluster, vm.owner, vm)
     options = volume_options(cluster, needed_bytes, vm.owner, vm, _storage_places(cluster, vm), local=local)
+    if cluster.is_standalone:
+        return options
     # A disk that fits on no volume must not slip onto the node's own disk unnoticed.
     may_stay_local = _may_stay_local(cluster, vm)
     return sorted(options, key=lambda option: option.place.is_local and not (option.home_of and may_stay_local))
@@ -37,7 +39,10 @@ def lasting_home(cluster: Cluster, vm: VirtualMachine) -> StoragePlace | None:
     """Return the share or the node that gets a VM's new disks even if it's poor. None: the best place does.
 
     One Cluster Shared Volume is as good as another, but leaving a share or a drive is for the user to decide.
+    On a standalone host, a VM's own drive is the best place for as long as it has room.
     """
+    if cluster.is_standalone:
+        return None
     homes = [StoragePlace.chosen_for(disk) for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL]
     if any(home.volume is not None and not cluster.volumes[home.volume].share for home in homes):
         return None
