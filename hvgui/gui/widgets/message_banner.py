@@ -39,7 +39,7 @@ _STRONG = "strong"
 _PLAIN = ""
 """The roles of the headline's label. Bad news is always large."""
 _SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|(?:[kKMGTP]?B|ms|s|min|h)\b)")
-_BEFORE_REASON = re.compile(r",? (?=because )|(?<=[:;]) |, (?=so |which )")
+_BEFORE_REASON = re.compile(r",? (?=because )|(?<=[:;])(?<!\b[A-Z]:) |, (?=so |which )")  # Not after a drive
 _BEFORE_SENTENCE = re.compile(r"(?<=[.!?])\s")
 """Where a long headline can go on in the quiet line."""
 
