@@ -45,7 +45,7 @@ def harm_of_move(cluster: Cluster, task: Task) -> VmHarm | None:
     if kind is None:
         return None
     vm = cluster.vms[task.vm]
-    loses_connections = result.connections_lost > 0
+    loses_connections = result.connections_lost > 0 and not copies_stand_in(cluster, task)
     if time_range is not None and task.kind is not TaskKind.MOVE:
         profile = cluster.profile
         timeout = profile.guest_cluster_timeout_seconds if vm.clients.guest_cluster else profile.tcp_timeout_seconds
