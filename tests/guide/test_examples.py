@@ -33,6 +33,8 @@ CANT_RUN = {
     "python3 packaging/build.py ": "builds a package, which CI does",
     "hvgui collect OFFICE ": "needs a real cluster",
     "hvgui follow OFFICE ": "needs a real cluster",
+    "hvgui collect localhost ": "needs a real Hyper-V",
+    "hvgui follow localhost": "needs a real Hyper-V",
     "hvgui runbook --compare ": "needs the transcript of a real night",
     "powershell -ExecutionPolicy Bypass -File ": "needs a real cluster",
     "Set-Location $PSScriptRoot\n$hvgui = ": "needs a real cluster and a mail server",

@@ -64,6 +64,7 @@ DOUBTS: dict[str, tuple[Topic, Change]] = {
         Topic.VOTES,
         both(setting("nodes.1", DynamicWeight=0), setting("nodes.2", DynamicWeight=0)),
     ),
+    "a standalone host with several nodes": (Topic.NODES, setting("", standalone=True)),
     "a role twice": (Topic.ROLES, _twice("groups")),
     "a resource without a role": (Topic.ROLES, _twice("resources", OwnerGroup="Gone", VmId="")),
     "impossible heartbeats": (Topic.HEARTBEATS, setting("cluster", SameSubnetThreshold=1)),
