@@ -14,7 +14,8 @@ from dev_setup.environment import Environment
 
 SYSTEM_MODULES = (
     *("builtins", "ctypes", "errno", "fcntl", "locale", "mmap", "msvcrt", "multiprocessing", "ntpath", "os"),
-    *("pathlib", "shutil", "signal", "socket", "stat", "subprocess", "sys", "tempfile", "time", "urllib", "zipfile"),
+    *("pathlib", "shutil", "signal", "socket", "stat", "subprocess", "sys", "tempfile", "time", "urllib"),
+    *("winreg", "zipfile"),
 )
 """The standard modules that hvgui uses and whose types differ between systems. A test keeps the list complete."""
 _IMPORT = re.compile(r"^ *(?:from \S+ import \([^)]*|from \S+ import .*|import .*)", re.MULTILINE)

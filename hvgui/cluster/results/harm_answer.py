@@ -40,6 +40,7 @@ _CODES_OF_KINDS = {HarmKind.NO_START: "will-not-start"}
 """The warning that foresees such harm. Its remedy is offered beside the headline."""
 _NOT_FORECAST = "The minutes after it weren't forecast."
 _MAX_NAMES = 2
+_MAX_NAMES_IN_SENTENCE = 3
 _SOON_SECONDS = 10.0
 _MINUTE_SECONDS = 60.0
 
@@ -119,14 +120,18 @@ def with_remaining_risks(result: Brief, risks: Sequence[Remark]) -> Brief:
     return extended(replace(result, rating=rating, outcome=f"That was only in the lab. {first.text}"), others)
 
 
-def clients_brief(harm: Harm, *, is_real: bool, knows_clients: bool = True, names_vms: bool = False) -> Brief:
+def clients_brief(
+    harm: Harm, *, is_real: bool, knows_clients: bool = True, names_vms: bool = False, max_names: int = _MAX_NAMES
+) -> Brief:
     """Return what clients notice of forecast migrations. The caveats, once added, take back a promise.
 
     `knows_clients`: False for a followed cluster, where nothing measures them.
     """
     if harm.vms:
         groups = [list(alike) for _, alike in groupby(harm.vms, key=lambda entry: entry.kind)]
-        first, *others = (_noticed_text(alike, knows_clients=knows_clients, names_vms=names_vms) for alike in groups)
+        first, *others = (
+            _noticed_text(alike, max_names, knows_clients=knows_clients, names_vms=names_vms) for alike in groups
+        )
         remarks = tuple(Remark(Rating.WARNING, as_sentence(text)) for text in others)
         return Brief(first, Rating.WARNING, remarks, code=CLIENTS_NOTICE)
     if harm.unjudged:
@@ -135,8 +140,8 @@ def clients_brief(harm: Harm, *, is_real: bool, knows_clients: bool = True, name
     return Brief(promise if knows_clients else "The blackout should be short", Rating.GOOD, code=PROMISE)
 
 
-def _noticed_text(alike: Sequence[VmHarm], *, knows_clients: bool, names_vms: bool) -> str:
-    vms = few_names([entry.name for entry in alike])
+def _noticed_text(alike: Sequence[VmHarm], max_names: int, *, knows_clients: bool, names_vms: bool) -> str:
+    vms = few_names([entry.name for entry in alike], max_names)
     clients = f"Clients of {vms}" if names_vms else "Clients"
     if alike[0].kind is HarmKind.POSSIBLE_BLACKOUT:
         return f"{clients} may notice"
@@ -149,7 +154,7 @@ def _noticed_text(alike: Sequence[VmHarm], *, knows_clients: bool, names_vms: bo
 
 def clients_sentences(harm: Harm, *, is_real: bool, when: str = "") -> str:
     """Return whose clients notice migrations, with the longest blackout. `when` follows the word `notice`."""
-    noticed = clients_brief(harm, is_real=is_real, names_vms=True)
+    noticed = clients_brief(harm, is_real=is_real, names_vms=True, max_names=_MAX_NAMES_IN_SENTENCE)
     first = f"{noticed.sentence}{when}: the longest blackout is {longest_blackout_text(harm, is_real=is_real)}."
     return " ".join((first, *(remark.text for remark in noticed.remarks)))
 
@@ -195,9 +200,9 @@ def under_headline(brief: Brief, headline: Brief) -> Brief:
     return Brief(headline.sentence, headline.rating, remarks, brief.details, quiet_line, headline.code, brief.figures)
 
 
-def few_names(names: Sequence[str]) -> str:
+def few_names(names: Sequence[str], max_names: int = _MAX_NAMES) -> str:
     """Return `A`, `A and B` or `3 VMs`, for a headline."""
-    return f"{len(names):,} VMs" if len(names) > _MAX_NAMES else list_names(names)
+    return f"{len(names):,} VMs" if len(names) > max_names else list_names(names)
 
 
 def remarks_on_job(worse: Assessment) -> list[Remark]:

@@ -51,6 +51,9 @@ def harm_of_move(cluster: Cluster, task: Task) -> VmHarm | None:
         timeout = profile.guest_cluster_timeout_seconds if vm.clients.guest_cluster else profile.tcp_timeout_seconds
         fast_seconds, _ = time_range.stretched(seconds)
         loses_connections &= fast_seconds > timeout
+        video = vm.clients.video
+        if result.streams_stalled and video is not None and fast_seconds > video.buffer_seconds:
+            kind = HarmKind.BLACKOUT  # These clients bear less than the usual ones.
     began_ns = (task.ended_ns or task.asked_ns) - nanoseconds(seconds)
     return VmHarm(
         vm.id,
