@@ -218,8 +218,7 @@ def what_if(nodes: int, vms: int) -> Work:
 
 def validation(name: str) -> Work:
     """Run all validation tests on a sample."""
-    from hvgui.lab.health.check import validate
-    from hvgui.lab.validation.running import Plan
+    from hvgui.lab.validation.running import Plan, validate
     from hvgui.simulation import Lab
 
     cluster = Lab.sample(name).world.cluster
