@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import sys
 from collections.abc import Iterator
 from functools import partial
@@ -102,15 +103,13 @@ _SERVICE_KEY = r"SYSTEM\CurrentControlSet\Services\vmms"
 
 def has_hyper_v() -> bool:
     """Return whether Hyper-V is installed on this computer, without starting a program or contacting anything."""
+    is_installed = False
     if sys.platform == "win32":
         import winreg  # noqa: PLC0415  only Windows has it
 
-        try:
-            winreg.OpenKey(winreg.HKEY_LOCAL_MACHINE, _SERVICE_KEY).Close()
-        except OSError:
-            return False
-        return True
-    return False
+        with contextlib.suppress(OSError), winreg.OpenKey(winreg.HKEY_LOCAL_MACHINE, _SERVICE_KEY):
+            is_installed = True
+    return is_installed
 
 
 class StartPage(QScrollArea):
