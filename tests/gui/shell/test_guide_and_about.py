@@ -138,7 +138,8 @@ _BUTTONS = {
 def test_the_guide_names_commands_as_the_window_does() -> None:
     """Bold or italic text that ends with an ellipsis must be a command, and the keys after it must be its shortcut."""
     followed = [command.followed for command in COMMANDS if not isinstance(command.followed, bool | None)]
-    titles = {command.title: command.shortcut for command in (*followed, *COMMANDS)}
+    on_host = [command.on_host for command in COMMANDS if command.on_host is not None]
+    titles = {command.title: command.shortcut for command in (*followed, *on_host, *COMMANDS)}
     for path in (page.path for page in PAGES):
         text = path.read_text(encoding="utf-8").replace("\n", " ")
         for name in re.findall(r"\*+([A-Z][^*]+\.\.\.)\*+", text):
