@@ -306,7 +306,7 @@ def _dvd_of(vm: Any, owner: Any) -> Any:
 
 
 def _space(name: str) -> Any:
-    return now(f"cluster.rules.volume_space:{name}")
+    return now(f"cluster.rules.storage.volume_space:{name}")
 
 
 def _place_of(cluster: Any, disk: Any) -> tuple[str, int, int] | None:
@@ -319,7 +319,7 @@ def _place_of(cluster: Any, disk: Any) -> tuple[str, int, int] | None:
 
 def _free_bytes(cluster: Any, volume: Any, lun: Any) -> Any:
     if volume is not None:
-        return now("cluster.rules.thin_volumes:room_bytes")(cluster, cluster.volumes[volume])
+        return now("cluster.rules.storage.thin_volumes:room_bytes")(cluster, cluster.volumes[volume])
     return _space("room_limit")(cluster, _space("StoragePlace")(lun=lun))
 
 

@@ -12,8 +12,8 @@ from hvgui.cluster.records.balancing import Tips
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Operations, Task
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.storage_access import attached_again
-from hvgui.cluster.rules.switches import vms_without_network
+from hvgui.cluster.rules.network.switches import vms_without_network
+from hvgui.cluster.rules.storage.storage_access import attached_again
 from hvgui.cluster.rules.versions import compatible_features, sees_common_processors
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS

@@ -12,7 +12,7 @@ from hvgui.cluster.results.balance_plan import BalancePlan
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.results.validation import ValidationReport, ValidationResult, Verdict
 from hvgui.cluster.results.what_if import WhatIfOutcome, WhatIfReport
-from hvgui.cluster.rules.time_ranges import range_of_moves
+from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
 from hvgui.exchange.reports.what_if_report import case_title, trial_cells
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.request import node_name, vm_name

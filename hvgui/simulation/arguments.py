@@ -21,7 +21,7 @@ import numpy as np
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.vm_lookup import vm_reference
+from hvgui.cluster.rules.vms.vm_lookup import vm_reference
 from hvgui.cluster.values.units import one_line, parse_bytes
 from hvgui.simulation.errors import WrongArgumentError
 

@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import MetricsSample
-from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
+from hvgui.cluster.rules.vms.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.run import advance_to

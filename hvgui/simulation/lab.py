@@ -25,8 +25,8 @@ from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.incident import WhatHappened
-from hvgui.cluster.rules.pool_health import health
-from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.network.switches import every_switch
+from hvgui.cluster.rules.storage.pool_health import health
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_clock, in_seconds, nanoseconds
 from hvgui.engine import run

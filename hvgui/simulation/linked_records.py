@@ -17,8 +17,8 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.storage_pool import Drive, Health, Resiliency, StoragePool
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.pool_capacity import PoolCapacity, capacity, has_room_for_repair
-from hvgui.cluster.rules.pool_health import RepairProgress, repair_progress
+from hvgui.cluster.rules.storage.pool_capacity import PoolCapacity, capacity, has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import RepairProgress, repair_progress
 from hvgui.cluster.values.units import format_bytes
 
 

@@ -36,8 +36,8 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import Answer
-from hvgui.cluster.rules.patch_times import MIN_RESTART_SECONDS
-from hvgui.cluster.rules.vm_lookup import vm_reference
+from hvgui.cluster.rules.measurements.patch_times import MIN_RESTART_SECONDS
+from hvgui.cluster.rules.vms.vm_lookup import vm_reference
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds

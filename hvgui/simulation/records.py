@@ -7,7 +7,7 @@ from html import escape
 from typing import Any, Generic, TypeVar, overload
 
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
+from hvgui.cluster.rules.vms.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.units import one_line
 from hvgui.lab.scenarios.toml_tables import suggestion_text
 from hvgui.simulation.arguments import as_vm_reference, is_named_record, python_value, wrong_argument

@@ -15,7 +15,7 @@ from datetime import datetime
 from pathlib import Path
 
 from hvgui import __version__
-from hvgui.cluster.rules.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
+from hvgui.cluster.rules.storage.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.messages.errors import LabError

@@ -23,7 +23,7 @@ from PySide6.QtWidgets import QApplication, QMainWindow, QScrollArea
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import Controller, DiskContents, DiskKind, Partition, PartitionStyle, VirtualDisk
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
-from hvgui.cluster.rules.guests import guest_disks
+from hvgui.cluster.rules.vms.guests import guest_disks
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.engine.metrics import metrics_sample

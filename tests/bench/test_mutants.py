@@ -13,7 +13,7 @@ BENCH = Path(__file__).resolve().parent
 TRIAL = """
 from mutant_runs import TOP, Mutant, with_quick_tests
 
-path, tests = TOP / "hvgui/cluster/rules/pool_health.py", ["tests/cluster/rules/test_pool_health.py"]
+path, tests = TOP / "hvgui/cluster/rules/storage/pool_health.py", ["tests/cluster/rules/storage/test_pool_health.py"]
 bodies = ["return bool(self.nodes)", "return bool(self.drives or self.nodes)"]
 mutants = [Mutant(path, "PoolOutage.__bool__", f"def __bool__(self): {body}", range(70)) for body in bodies]
 mutants.append(Mutant(path, "health", "def health(cluster): return 'unreached'", range(1)))

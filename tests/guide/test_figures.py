@@ -12,10 +12,10 @@ from hvgui.cluster.records.past_migrations import WITHIN_QUANTILE
 from hvgui.cluster.records.storage_pool import MAX_POOL_NODES, RETIRED_AFTER_SECONDS, USUAL_DRIVES
 from hvgui.cluster.records.windows_events import MAX_MESSAGE_CHARACTERS
 from hvgui.cluster.results.maintenance_plan import RUNS
-from hvgui.cluster.rules.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
-from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS
-from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS
-from hvgui.cluster.rules.volume_space import FULL, NEARLY_FULL
+from hvgui.cluster.rules.storage.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
+from hvgui.cluster.rules.storage.pool_capacity import ASSUMED_IOPS
+from hvgui.cluster.rules.storage.storage_access import USUAL_LATENCY_SECONDS
+from hvgui.cluster.rules.storage.volume_space import FULL, NEARLY_FULL
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine.procedures.nodes.shutdown import WINDOWS_SECONDS
 from hvgui.engine.storage.lost_access import REATTACH_SECONDS

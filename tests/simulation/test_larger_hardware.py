@@ -10,8 +10,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.storage_pool import Media
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.rules.guests import disk_at
-from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_capacity import capacity
+from hvgui.cluster.rules.vms.guests import disk_at
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.lab.forecasts.forecast import forecast

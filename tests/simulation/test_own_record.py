@@ -17,7 +17,7 @@ from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.time_ranges import range_of_moves
+from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.forecasts.forecast import forecast

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui import Lab, RefusedError
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.storage_pool import Resiliency
-from hvgui.cluster.rules.pool_health import offline_without
+from hvgui.cluster.rules.storage.pool_health import offline_without
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.lab.messages.errors import LabError

@@ -15,10 +15,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES, Transport
-from hvgui.cluster.rules.calibration import accuracy_line
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.knowledge.corrections import memory_writes
 from hvgui.cluster.rules.knowledge.source_table import source_counts
+from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.engine import run

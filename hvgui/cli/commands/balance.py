@@ -24,9 +24,9 @@ from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
+from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.time_ranges import range_of_moves
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds, one_line
 from hvgui.engine.balancing.planner import Wish

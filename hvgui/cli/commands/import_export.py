@@ -29,7 +29,7 @@ from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
+from hvgui.cluster.rules.vms.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_clock, one_line
 from hvgui.exchange.export.configuration import file_key

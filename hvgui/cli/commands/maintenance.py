@@ -33,7 +33,7 @@ from hvgui.cli.terminal import (
 from hvgui.cluster.records.past_nights import NightStep
 from hvgui.cluster.results.maintenance_plan import RUNS, Stage, format_minutes
 from hvgui.cluster.results.night_comparison import NightComparison
-from hvgui.cluster.rules.patch_times import USUAL_RESTART_SECONDS
+from hvgui.cluster.rules.measurements.patch_times import USUAL_RESTART_SECONDS
 from hvgui.cluster.values.units import in_seconds
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.runbook_report import runbook_files

@@ -25,7 +25,7 @@ from hvgui.cli.terminal import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import statement_for_programs
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
-from hvgui.cluster.rules.pool_health import pool_volume_name
+from hvgui.cluster.rules.storage.pool_health import pool_volume_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.files.atomic_write import atomic_write

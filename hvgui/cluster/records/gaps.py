@@ -485,7 +485,7 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     entered_defaults: tuple[AbsentSetting, ...] = ()
     """Settings that weren't read, and that the user has set to their default."""
     has_no_made_up_paths: bool = False
-    """False: the cluster wasn't read, or by a version before 0.8. See `rules/new_files.py`."""
+    """False: the cluster wasn't read, or by a version before 0.8. See `rules/storage/new_files.py`."""
     is_by_object: bool = False
     """False: the cluster wasn't imported, or by a version before 0.8. See `rules/knowledge/earlier_records.py`."""
     offline_volumes: tuple[VolumeId, ...] = ()

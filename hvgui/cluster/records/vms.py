@@ -259,7 +259,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     virtual_sans: tuple[str, ...] = ()
     """The virtual SANs that its Fibre Channel adapters are connected to."""
     dvd_slots: tuple[Slot, ...] | None = None
-    """Where its DVD drives are, empty ones too. None: that wasn't read. See `rules/vm_hardware.py`."""
+    """Where its DVD drives are, empty ones too. None: that wasn't read. See `rules/vms/vm_hardware.py`."""
     are_controllers_read: bool = False
     """Whether `scsi_controllers` was read from a real cluster."""
     allows_nesting: bool | None = None

@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.harm import Harm, HarmKind, VmHarm
 from hvgui.cluster.results.time_range import TimeRange, is_long_blackout
-from hvgui.cluster.rules.time_ranges import copies_stand_in, range_of_task
+from hvgui.cluster.rules.measurements.time_ranges import copies_stand_in, range_of_task
 from hvgui.cluster.values.units import nanoseconds
 
 

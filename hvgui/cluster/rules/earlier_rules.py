@@ -6,7 +6,7 @@ Later commands rely on such results: one may attach a disk by the path that it g
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 
 OLDEST_GENERATION = 7
 """It stands for all engines before it too."""

@@ -19,7 +19,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.fault_domains import FaultDomain, storage_site
-from hvgui.cluster.rules.switches import is_any_link_down, lost_networks
+from hvgui.cluster.rules.network.switches import is_any_link_down, lost_networks
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.automation.drain import NoMigration

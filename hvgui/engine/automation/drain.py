@@ -41,8 +41,8 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.connectivity import taking_vms
-from hvgui.cluster.rules.switches import is_any_link_down, lost_networks, protected_inner_adapters
+from hvgui.cluster.rules.network.connectivity import taking_vms
+from hvgui.cluster.rules.network.switches import is_any_link_down, lost_networks, protected_inner_adapters
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.automation import drain_report
 from hvgui.engine.cluster_service import offline_vms

@@ -19,7 +19,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
-from hvgui.cluster.rules.switches import loses_networks
+from hvgui.cluster.rules.network.switches import loses_networks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.cluster_service import offline_vms

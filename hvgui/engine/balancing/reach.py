@@ -17,9 +17,9 @@ from hvgui.cluster.releases.profiles import runs_version
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.rules.live_migration import has_multichannel
+from hvgui.cluster.rules.network.switches import NetworkOutages, lacking_switches, loses_networks, lost_networks
 from hvgui.cluster.rules.numa import nodes_too_narrow_for, nodes_without_spanning
-from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_access
-from hvgui.cluster.rules.switches import NetworkOutages, lacking_switches, loses_networks, lost_networks
+from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, volume_access
 from hvgui.cluster.rules.versions import binding_features, release_of, version_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.engine.balancing.score import Mask

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.quorum import Distance, waiting_heartbeats
-from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.network import connectivity
 from hvgui.cluster.rules.quorum import QuorumStatus
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds

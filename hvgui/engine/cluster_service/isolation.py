@@ -24,9 +24,9 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.failover import ResiliencyLevel, isolation_end_ns, isolation_seconds
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.network import connectivity
 from hvgui.cluster.rules.quorum import quorum_status, stays_until_ns
-from hvgui.cluster.rules.storage_access import is_unmonitored
+from hvgui.cluster.rules.storage.storage_access import is_unmonitored
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.engine.cluster_service import lost_vms, offline_vms

@@ -13,8 +13,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NodeState, ServiceState
-from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.misconfigurations import lacks_domain
+from hvgui.cluster.rules.network.connectivity import can_communicate
 from hvgui.cluster.rules.quorum import QuorumStatus, knows_configuration, quorum_status_among
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import EventDetails, EventReason, Level
-from hvgui.cluster.rules.own_shares import shares_on
+from hvgui.cluster.rules.storage.own_shares import shares_on
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.state import register
 

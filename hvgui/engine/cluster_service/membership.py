@@ -26,9 +26,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import EventDetails, EventReason, Level
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
 from hvgui.cluster.records.storage import Lun
-from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.network import connectivity
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among
-from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.rules.storage.storage_access import reaches_lun
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.cluster_service import heartbeats, isolation, joining, lost_vms, offline_vms, quarantine, votes
 from hvgui.engine.cluster_service.heartbeats import HeartbeatsLost, SilenceDue, alive_nodes

@@ -12,7 +12,7 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.rules.dynamic_memory import BALLOON_BYTES_PER_SECOND, HOT_ADD_BYTES_PER_SECOND, QUANTUM_BYTES
+from hvgui.cluster.rules.vms.dynamic_memory import BALLOON_BYTES_PER_SECOND, HOT_ADD_BYTES_PER_SECOND, QUANTUM_BYTES
 from hvgui.cluster.values.units import MIB
 
 Column = NDArray[np.float64]

@@ -14,8 +14,8 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.thin_volumes import thin_leeway_bytes
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.thin_volumes import thin_leeway_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.physics.storage import Column, Rows

@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.rules.dynamic_memory import BALLOON_BYTES_PER_SECOND, HOT_ADD_BYTES_PER_SECOND, QUANTUM_BYTES
+from hvgui.cluster.rules.vms.dynamic_memory import BALLOON_BYTES_PER_SECOND, HOT_ADD_BYTES_PER_SECOND, QUANTUM_BYTES
 from hvgui.engine.physics.balloon import AVERAGED_SHARE, BAND_BYTES, BAND_SHARE, Column
 
 _FEW_A_SECOND = 24

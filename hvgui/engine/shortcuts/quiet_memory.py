@@ -14,7 +14,7 @@ from itertools import accumulate
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
-from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine import dynamic_memory
 from hvgui.engine.physics.balloon import Column

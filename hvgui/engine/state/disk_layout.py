@@ -10,7 +10,7 @@ from numpy.typing import NDArray
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Lun, LunUse, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.results.metrics import disks_in_use
-from hvgui.cluster.rules.storage_access import (
+from hvgui.cluster.rules.storage.storage_access import (
     Access,
     is_open_to_all,
     is_working,

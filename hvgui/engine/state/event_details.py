@@ -20,9 +20,9 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.cluster.rules.knowledge.gaps import doubts
-from hvgui.cluster.rules.pool_health import health
-from hvgui.cluster.rules.storage_access import disk_access
-from hvgui.cluster.rules.volume_space import StoragePlace, has_less_room
+from hvgui.cluster.rules.storage.pool_health import health
+from hvgui.cluster.rules.storage.storage_access import disk_access
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
 from hvgui.requests.core.request import Request
 

@@ -20,7 +20,7 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.network import NetworkRole
-from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
 from hvgui.cluster.values.ids import NodeId, SanId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.physics.bandwidth import FlowLinks, Sharing

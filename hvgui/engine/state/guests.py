@@ -20,7 +20,11 @@ from numpy.typing import NDArray
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.guests import MAX_EMULATED_IOPS, MAX_EMULATED_NETWORK_BYTES_PER_SECOND, emulation_processors
+from hvgui.cluster.rules.vms.guests import (
+    MAX_EMULATED_IOPS,
+    MAX_EMULATED_NETWORK_BYTES_PER_SECOND,
+    emulation_processors,
+)
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.physics.balloon import Column, Rows

@@ -13,7 +13,7 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.dynamic_memory import takes_part
+from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.engine.physics import balloon
 from hvgui.engine.physics.balloon import Column
 from hvgui.engine.state.vm_columns import VmColumns

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import EventDetails
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
 
 _STARTING = (VmState.STARTING, VmState.RESTORING)

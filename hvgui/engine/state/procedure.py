@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import ports
+from hvgui.cluster.rules.network.switches import ports
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine.state import streams

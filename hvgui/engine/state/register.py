@@ -28,9 +28,9 @@ from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import mark_entered
 from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.rules.network.switches import free_macs, is_in_pool
 from hvgui.cluster.rules.quorum import is_witness_name
-from hvgui.cluster.rules.storage_access import attached_again, guest_slowdown, handover_delay_seconds
-from hvgui.cluster.rules.switches import free_macs, is_in_pool
+from hvgui.cluster.rules.storage.storage_access import attached_again, guest_slowdown, handover_delay_seconds
 from hvgui.cluster.rules.versions import compatible_features
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId
 from hvgui.engine.physics.guest_load import processor_capacity

@@ -15,7 +15,7 @@ from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vm_settings import VideoStream
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.switches import has_switch
+from hvgui.cluster.rules.network.switches import has_switch
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds
 from hvgui.engine.physics import clients

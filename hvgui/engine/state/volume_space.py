@@ -16,9 +16,9 @@ from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, memory_file_lun
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import note_new_assumption
-from hvgui.cluster.rules.node_drives import drive_title
-from hvgui.cluster.rules.thin_volumes import ALERT_SHARE, is_above_alert, is_full, room_bytes
-from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place
+from hvgui.cluster.rules.storage.node_drives import drive_title
+from hvgui.cluster.rules.storage.thin_volumes import ALERT_SHARE, is_above_alert, is_full, room_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state.event_details import about_luns, about_pool

@@ -23,7 +23,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import Lun, Volume, VolumeState
-from hvgui.cluster.rules.storage_access import Access, is_working, reaches_lun, volume_access
+from hvgui.cluster.rules.storage.storage_access import Access, is_working, reaches_lun, volume_access
 from hvgui.cluster.rules.versions import spreads_coordinators
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.names import list_names

@@ -14,9 +14,9 @@ from msgspec.structs import replace
 from hvgui.cluster.records.snapshots import files
 from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, base_disk, hot_bytes
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.node_drives import drive_of
-from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.rules.volume_space import StoragePlace, room_limit
+from hvgui.cluster.rules.storage.node_drives import drive_of
+from hvgui.cluster.rules.storage.storage_access import others_with
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.engine.physics import storage
 from hvgui.engine.physics.guest_load import Use

@@ -22,8 +22,8 @@ from hvgui.cluster.cluster import Cluster, LinkKey, remembered
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.vm_settings import Load
 from hvgui.cluster.results.metrics import DiskActivity
-from hvgui.cluster.rules.pool_capacity import written_copies
-from hvgui.cluster.rules.storage_access import (
+from hvgui.cluster.rules.storage.pool_capacity import written_copies
+from hvgui.cluster.rules.storage.storage_access import (
     redirection_network,
     storage_links,
 )

@@ -26,7 +26,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.storage_access import is_open_to_all, needed_disks
+from hvgui.cluster.rules.storage.storage_access import is_open_to_all, needed_disks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine.state import register

@@ -30,8 +30,8 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS, Drive, DriveState, StoragePool
 from hvgui.cluster.releases.profiles import DrainedDrives
-from hvgui.cluster.rules.pool_capacity import as_san, drives_of_new_node, has_room_for_repair, with_new_drives
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_capacity import as_san, drives_of_new_node, has_room_for_repair, with_new_drives
+from hvgui.cluster.rules.storage.pool_health import (
     PoolOutage,
     drive_name,
     follow_pool,
@@ -39,7 +39,7 @@ from hvgui.cluster.rules.pool_health import (
     present_outage,
     why_offline,
 )
-from hvgui.cluster.rules.storage_access import path_bytes_per_second, storage_link_bytes_per_second
+from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second, storage_link_bytes_per_second
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import nanoseconds

@@ -26,9 +26,9 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import HOT_SHARE
 from hvgui.cluster.records.storage_pool import SLAB_BYTES, Drive, DriveState, PoolVolume, Repair, StoragePool
 from hvgui.cluster.records.tasks import Operation, TaskState
-from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.knowledge.figures import with_pool_mark
-from hvgui.cluster.rules.pool_capacity import (
+from hvgui.cluster.rules.network.connectivity import are_joined
+from hvgui.cluster.rules.storage.pool_capacity import (
     ASSUMED_IOPS,
     READ_SHARE,
     SPEEDS,
@@ -37,8 +37,8 @@ from hvgui.cluster.rules.pool_capacity import (
     has_room_for_repair,
     resync_per_written_byte,
 )
-from hvgui.cluster.rules.pool_health import PoolOutage, pool_volume_name, repair_progress, why_unhealthy
-from hvgui.cluster.rules.storage_access import redirection_networks, storage_networks
+from hvgui.cluster.rules.storage.pool_health import PoolOutage, pool_volume_name, repair_progress, why_unhealthy
+from hvgui.cluster.rules.storage.storage_access import redirection_networks, storage_networks
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.portable_math import expm1

@@ -16,11 +16,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, LunUse, StorageJob, StorageRoute, VirtualDisk
 from hvgui.cluster.records.tasks import StorageWork
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.copy_speeds import job_bytes_per_second, san_of
-from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload
-from hvgui.cluster.rules.storage_access import Access, disk_access, max_bytes_per_second, volume_access
-from hvgui.cluster.rules.time_ranges import WorkKind, storage_work, timed_work
-from hvgui.cluster.rules.timed_jobs import TimedPace, pace_of, route_of
+from hvgui.cluster.rules.measurements.copy_speeds import job_bytes_per_second, san_of
+from hvgui.cluster.rules.measurements.time_ranges import WorkKind, storage_work, timed_work
+from hvgui.cluster.rules.measurements.timed_jobs import TimedPace, pace_of, route_of
+from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload
+from hvgui.cluster.rules.storage.storage_access import Access, disk_access, max_bytes_per_second, volume_access
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VolumeId
 from hvgui.engine.physics.bandwidth import FlowLinks
 from hvgui.engine.physics.migration_time import QuickPlan, plan_quick, saved_memory_bytes

@@ -30,9 +30,9 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.processors import seen_with_compatibility
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.rules.pool_capacity import as_san, footprint_bytes, usual_resiliency
+from hvgui.cluster.rules.network.switches import first_of_pool, mac_text
 from hvgui.cluster.rules.quorum import model_of
-from hvgui.cluster.rules.switches import first_of_pool, mac_text
+from hvgui.cluster.rules.storage.pool_capacity import as_san, footprint_bytes, usual_resiliency
 from hvgui.cluster.rules.versions import usual_generation
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB

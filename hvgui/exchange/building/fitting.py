@@ -7,7 +7,7 @@ from collections.abc import Collection
 from msgspec.structs import replace
 
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.lab_plan import LabPlan
 from hvgui.exchange.building.new_lab import (

@@ -25,8 +25,8 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.rules.guests import SYSTEM_DISK_BYTES, SYSTEM_DISK_FILL_SHARE
-from hvgui.cluster.rules.workloads import WORKLOADS, Workload, regions_of
+from hvgui.cluster.rules.vms.guests import SYSTEM_DISK_BYTES, SYSTEM_DISK_FILL_SHARE
+from hvgui.cluster.rules.vms.workloads import WORKLOADS, Workload, regions_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.cluster_builder import (

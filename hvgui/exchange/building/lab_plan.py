@@ -12,7 +12,7 @@ from hvgui.cluster.records.network import GIGABIT, NetworkRole
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.storage_pool import USUAL_DRIVE_BYTES, USUAL_DRIVES, Media, Resiliency
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
-from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB
 
 MAX_NODES = 64

@@ -22,11 +22,11 @@ from hvgui.cluster.records.storage_pool import Drive, Media, StoragePool, lun_na
 from hvgui.cluster.records.vms import VirtualMachine, is_computer_name, memory_files
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
-from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
-from hvgui.cluster.rules.new_files import MADE_UP_ROOT
-from hvgui.cluster.rules.offloading import why_no_odx, why_no_refs
-from hvgui.cluster.rules.workloads import WORKLOADS, Workload, by_the_clock
+from hvgui.cluster.rules.storage import pool_capacity
+from hvgui.cluster.rules.storage.new_files import MADE_UP_ROOT
+from hvgui.cluster.rules.storage.offloading import why_no_odx, why_no_refs
+from hvgui.cluster.rules.vms.workloads import WORKLOADS, Workload, by_the_clock
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, node_address

@@ -35,9 +35,9 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import profile_named
-from hvgui.cluster.rules.new_files import MADE_UP_ROOT, lun_root
-from hvgui.cluster.rules.pool_capacity import node_drives
-from hvgui.cluster.rules.workloads import Workload, regions_of, workload_named
+from hvgui.cluster.rules.storage.new_files import MADE_UP_ROOT, lun_root
+from hvgui.cluster.rules.storage.pool_capacity import node_drives
+from hvgui.cluster.rules.vms.workloads import Workload, regions_of, workload_named
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, PAGE_BYTES, parse_bytes, parse_drive_bytes, parse_duration, parse_rate
 from hvgui.exchange.building.cluster_builder import WITNESS_SHARE, ClusterBuilder, random_guid

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from hvgui.cluster.records.storage import Controller, Slot, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest, GuestMemory, MemorySettings, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.building.workloads import (

@@ -15,11 +15,11 @@ from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of, with_discs
-from hvgui.cluster.rules.guests import has_drivers_in_kernel
-from hvgui.cluster.rules.new_files import new_root
-from hvgui.cluster.rules.switches import free_macs, joined_to_switch, possible_switches
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.network.switches import free_macs, joined_to_switch, possible_switches
+from hvgui.cluster.rules.storage.new_files import new_root
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import has_drivers_in_kernel
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import one_line

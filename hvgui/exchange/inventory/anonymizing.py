@@ -25,8 +25,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, GapCause, Topic
 from hvgui.cluster.records.guest_report import guest_addresses
 from hvgui.cluster.records.vm_settings import Guest, IntegrationService, ReportedMemoryStatus
-from hvgui.cluster.rules.guests import system_of
-from hvgui.cluster.rules.own_shares import LOOPBACK_SERVERS
+from hvgui.cluster.rules.storage.own_shares import LOOPBACK_SERVERS
+from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
 from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL

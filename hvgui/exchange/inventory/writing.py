@@ -28,9 +28,9 @@ from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve
+from hvgui.cluster.rules.network.switches import every_switch, switch_name
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.reported_faults import vms_with
-from hvgui.cluster.rules.switches import every_switch, switch_name
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.inventory.accounting.last_known import last_known_marks

@@ -20,9 +20,9 @@ from hvgui.cluster.rules.knowledge.figures import (
     with_pool_mark,
 )
 from hvgui.cluster.rules.knowledge.source_table import source_table
-from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
-from hvgui.cluster.rules.pool_health import health, losses_of, outlook, pool_volume_name, present_outage
 from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.rules.storage.pool_capacity import capacity, has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import health, losses_of, outlook, pool_volume_name, present_outage
 from hvgui.cluster.rules.versions import platform_product
 from hvgui.cluster.values.units import format_bytes, format_clock
 from hvgui.exchange.reports.rendering import render

@@ -37,7 +37,7 @@ from hvgui.cluster.rules.live_migration import (
     transport_of,
 )
 from hvgui.cluster.rules.versions import platform_title
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import MINUTE_NS, format_date
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds

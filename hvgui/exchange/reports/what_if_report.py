@@ -16,8 +16,8 @@ from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome,
 from hvgui.cluster.rules.knowledge.figures import (
     stand_in_note,
 )
-from hvgui.cluster.rules.pool_health import drive_name
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.pool_health import drive_name
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render

@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.file_users import real_path
-from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.runbook.check_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.checks import file_is_gone, value_is

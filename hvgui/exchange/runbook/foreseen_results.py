@@ -15,7 +15,7 @@ from hvgui.cluster.records.changes import Record
 from hvgui.cluster.records.failover import AffinityRule, GroupSets
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import switch_named
+from hvgui.cluster.rules.network.switches import switch_named
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.foreseen_vms import vm_afterward
 from hvgui.exchange.runbook.import_checks import scripted_import

@@ -9,7 +9,7 @@ from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, HostDevice, NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, discs_to_eject, with_discs
 from hvgui.cluster.rules.knowledge.corrections import with_vm_size
-from hvgui.cluster.rules.switches import connected
+from hvgui.cluster.rules.network.switches import connected
 from hvgui.requests.checks.memory_checks import rounded_settings
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import RequestInLab

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, NEEDS
 from hvgui.exchange.runbook.checks import left_if
 from hvgui.requests.checks.import_checks import is_by_hand

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, NEEDS
 from hvgui.exchange.runbook.checks import VM_TYPE, left_if, parameter_of

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import switch_name, switch_named
+from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.runbook.check_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.checks import count_is

@@ -17,7 +17,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk, Volume, VolumeState
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.protection import disk_chains
+from hvgui.cluster.rules.vms.protection import disk_chains
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.runbook import checks

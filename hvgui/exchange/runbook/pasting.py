@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.runbook.library import definitions_for, for_host
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep, code_of, constant_assignments, with_unique_parameters
 from hvgui.exchange.runbook.preflight import checks_before_copy

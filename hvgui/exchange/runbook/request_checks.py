@@ -13,8 +13,8 @@ from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.storage_pool import DriveState, Resiliency, lun_name_of
-from hvgui.cluster.rules.switches import switch_named
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.network.switches import switch_named
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook import import_checks  # noqa: F401  registers its checks

@@ -21,7 +21,7 @@ from hvgui.cluster.records.vms import (
     reserves_memory_file,
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.runbook.by_cmdlet import ByCmdlet, WrittenLines

@@ -19,7 +19,7 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk, base_disk
 from hvgui.cluster.records.vm_settings import DeviceKind, IntegrationService, MoveType, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.check_tables import VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
 from hvgui.exchange.runbook.checks import (

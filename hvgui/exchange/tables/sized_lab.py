@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage_pool import lun_name_of
 from hvgui.cluster.records.vm_settings import CurveKind, Guest, GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import beyond_limits
-from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, format_link_speed
 from hvgui.exchange.building.cluster_builder import (

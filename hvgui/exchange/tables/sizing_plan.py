@@ -12,8 +12,8 @@ from hvgui.cluster.records.vms import is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.capacity import FARTHEST_YEARS, growth_factor
-from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
+from hvgui.cluster.rules.storage import pool_capacity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.hardware import assumed_features, processor_vendor

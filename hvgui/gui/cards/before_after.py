@@ -13,7 +13,7 @@ from PySide6.QtWidgets import QButtonGroup, QFrame, QPushButton, QScrollArea, QS
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vm_lookup import namesake_labels
+from hvgui.cluster.rules.vms.vm_lookup import namesake_labels
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.card_style import LEFT, RAMP_SHADES, text_width, write
 from hvgui.gui.cards.lab_picture import is_memory_unread

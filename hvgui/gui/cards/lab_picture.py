@@ -17,8 +17,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import CPU_USAGE, candidates_for
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import stays_until_ns
-from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, in_seconds

@@ -14,7 +14,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.figures import candidates_for
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.cards.picture import VmTile
 from hvgui.gui.model.cluster_view import ClusterView, Refresh

@@ -12,8 +12,8 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.dynamic_memory import SHORTAGE_RATING
-from hvgui.cluster.rules.switches import vms_without_network
+from hvgui.cluster.rules.network.switches import vms_without_network
+from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING
 from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.details.list_counts import MEMBER_COUNTS, VM_GROUPS, count_of_members, members_of
 from hvgui.gui.details.outage_repairs import node_troubles

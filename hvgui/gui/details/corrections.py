@@ -11,7 +11,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import NodeDrive
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.node_drives import drive_title
+from hvgui.cluster.rules.storage.node_drives import drive_title
 from hvgui.cluster.values.ids import SanId, VolumeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, open_in_steps

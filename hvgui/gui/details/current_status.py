@@ -24,8 +24,8 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.pool_health import present_outage
-from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_access, volume_state
+from hvgui.cluster.rules.storage.pool_health import present_outage
+from hvgui.cluster.rules.storage.storage_access import Access, needed_disks, volume_access, volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds

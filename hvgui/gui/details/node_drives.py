@@ -5,8 +5,8 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import NodeDrive
-from hvgui.cluster.rules.node_drives import drive_root, drives_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.node_drives import drive_root, drives_of
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.labels.sources import SourcedText, SourceMark, explanation_of

@@ -9,7 +9,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.rules.fault_domains import nodes_in, sans_in
-from hvgui.cluster.rules.switches import every_switch, vms_on_switch
+from hvgui.cluster.rules.network.switches import every_switch, vms_on_switch
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import (
     Kind,

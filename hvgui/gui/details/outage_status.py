@@ -16,7 +16,7 @@ from hvgui.cluster.results.incident_text import doubt_text, failure_sentences, f
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.quorum import stays_until_ns
-from hvgui.cluster.rules.storage_access import Access, disk_access, has_failed, needed_disks
+from hvgui.cluster.rules.storage.storage_access import Access, disk_access, has_failed, needed_disks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.outage_repairs import OpenRepairs, node_troubles, repairs_of, with_space_repairs

@@ -7,8 +7,8 @@ from functools import partial
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS, Drive, DriveState, Health
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import (
     drive_name,
     drive_warning,
     health,

@@ -17,8 +17,8 @@ from hvgui.cluster.rules.knowledge.figures import (
     with_pool_mark,
 )
 from hvgui.cluster.rules.knowledge.last_known import last_known_of
-from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.rules.versions import platform_product, releases_title
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId

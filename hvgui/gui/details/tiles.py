@@ -16,7 +16,6 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.dynamic_memory import SHORTAGE_RATING, is_starving
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
@@ -25,8 +24,9 @@ from hvgui.cluster.rules.knowledge.figures import (
     MEMORY_IN_USE,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.switches import vms_on_switch
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.network.switches import vms_on_switch
+from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_starving
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import (

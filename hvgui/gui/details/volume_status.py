@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace, rating_of_share
+from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace, rating_of_share
 from hvgui.cluster.values.ids import LunId
 from hvgui.gui.details.status import FIX, SHOW_FINDING, Status, StatusAction, calm
 from hvgui.gui.features.storage.volume.verdict import volume_verdict

@@ -20,7 +20,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
-from hvgui.cluster.rules.vm_lookup import vm_label
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Quantity, Ticks

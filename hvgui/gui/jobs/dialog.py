@@ -16,7 +16,7 @@ from hvgui.cluster.results.brief import Brief, Detail
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import with_remaining_risks
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import finish_assemblies
 from hvgui.gui.jobs.button_row import JobButtons

@@ -18,8 +18,8 @@ from hvgui.cluster.results.metrics import DiskActivity
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.blackout import harm_of_moves
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace, vms_sharing_room
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, vms_sharing_room
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.jobs.backend import Backend

@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds

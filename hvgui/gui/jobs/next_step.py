@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.harm import Harm
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.plain_text import escape_mnemonic

@@ -10,7 +10,7 @@ from hvgui.cluster.records.tasks import Operation, Task, TaskState
 from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.harm_answer import remarks_on_job
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.jobs.answers import (
     end_text,

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.results.harm import NO_HARM, SECONDS_AFTER_JOB, Harm, HarmKind, VmHarm
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.jobs.phase import JobPhase

@@ -12,7 +12,7 @@ import numpy as np
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.volume_space import StoragePlace, known_room, place_size
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole

@@ -13,10 +13,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.metrics import DiskActivity
-from hvgui.cluster.rules.copy_speeds import san_of
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.measurements.copy_speeds import san_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import in_seconds

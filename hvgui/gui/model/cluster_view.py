@@ -32,7 +32,7 @@ from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
-from hvgui.cluster.rules.vm_lookup import namesakes_in
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.folders import Folders, GatheredVms

@@ -14,7 +14,7 @@ from hvgui.cluster.records.changes import Record
 from hvgui.cluster.records.storage import Controller, DiskKey, NodeDrive, Slot
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
-from hvgui.cluster.rules.switches import possible_switches
+from hvgui.cluster.rules.network.switches import possible_switches
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, TaskId, VmId
 
 

@@ -10,7 +10,7 @@ from functools import lru_cache
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
-from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.network.switches import every_switch
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter

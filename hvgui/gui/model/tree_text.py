@@ -15,7 +15,7 @@ from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
 )
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView

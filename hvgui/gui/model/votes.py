@@ -11,9 +11,9 @@ from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommende
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.tones import Drawing
-from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.fault_domains import witness_site
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, gap_remedy
+from hvgui.cluster.rules.network.connectivity import is_alive
 from hvgui.cluster.rules.quorum import (
     QuorumStatus,
     has_lost_witness,

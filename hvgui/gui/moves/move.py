@@ -11,7 +11,7 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.blackout import blackout_kind, harm_of_move, is_noticed
-from hvgui.cluster.rules.time_ranges import planned_range, range_of_task
+from hvgui.cluster.rules.measurements.time_ranges import planned_range, range_of_task
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.model.migration import share_of, steps_in

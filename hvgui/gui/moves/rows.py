@@ -16,7 +16,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.labels.clients import connections_lost_text

@@ -12,7 +12,7 @@ from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, extended
 from hvgui.cluster.results.harm import NO_HARM, Harm, HarmKind, VmHarm
 from hvgui.cluster.results.harm_answer import clients_brief, few_names, longest_blackout_text, under_headline
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.jobs.figures import time_left
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase

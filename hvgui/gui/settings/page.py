@@ -12,7 +12,7 @@ from PySide6.QtWidgets import QAbstractSpinBox, QCheckBox, QComboBox, QFrame, QG
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.rules.knowledge.facts import Fact, unread_names
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.commands.opens import built
 from hvgui.gui.settings.setting import Setting
 from hvgui.gui.settings.subject import Subject

@@ -10,8 +10,8 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import FileSystem, Lun, LunUse, San, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.offloading import file_system_of
-from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.storage.offloading import file_system_of
+from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.commands.request_commands import always_refused

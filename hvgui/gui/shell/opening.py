@@ -165,7 +165,7 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[object], None]) -> Opened | 
             opened.session.keep_arrangement(wanted.arrangement)
         return opened
     if wanted.plan is not None:
-        from hvgui.cluster.rules.workloads import MORNING_SECONDS  # noqa: PLC0415
+        from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS  # noqa: PLC0415
         from hvgui.exchange.building.new_lab import build_lab_cluster  # noqa: PLC0415
 
         record = build_lab_cluster(wanted.plan)

@@ -22,8 +22,8 @@ from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.cluster.rules.knowledge.figures import with_pool_mark
-from hvgui.cluster.rules.pool_capacity import capacity, data_shares
-from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.storage.pool_capacity import capacity, data_shares
+from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart

@@ -7,7 +7,7 @@ from typing import Unpack
 
 from PySide6.QtWidgets import QLineEdit
 
-from hvgui.cluster.rules.new_files import is_stand_in
+from hvgui.cluster.rules.storage.new_files import is_stand_in
 from hvgui.gui.space.volume_chooser import VolumeChooser
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, FieldOptions

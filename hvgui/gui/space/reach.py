@@ -16,8 +16,8 @@ from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
-from hvgui.cluster.rules.pool_health import health, present_outage
-from hvgui.cluster.rules.storage_access import Access, lun_access, reaches_lun, volume_access
+from hvgui.cluster.rules.storage.pool_health import health, present_outage
+from hvgui.cluster.rules.storage.storage_access import Access, lun_access, reaches_lun, volume_access
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.model.looks.any_object import look_of

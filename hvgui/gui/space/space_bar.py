@@ -10,8 +10,8 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vm_lookup import namesakes_in
-from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace, known_room
+from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace, known_room
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, faded, text_width, write

@@ -17,8 +17,8 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
     vms_with_stand_in,
 )
-from hvgui.cluster.rules.vm_lookup import vm_label
-from hvgui.cluster.rules.volume_space import PlaceSize, SpaceUse, StoragePlace, VmSpace
+from hvgui.cluster.rules.storage.volume_space import PlaceSize, SpaceUse, StoragePlace, VmSpace
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.style.translate import counted, tr

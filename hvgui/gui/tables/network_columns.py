@@ -16,8 +16,8 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.switches import vms_on_switch
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.network.switches import vms_on_switch
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView

@@ -15,16 +15,16 @@ from hvgui.cluster.records.storage_pool import Drive, PoolVolume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.guests import bus_order, disk_at
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.pool_capacity import drive_used_bytes
-from hvgui.cluster.rules.pool_health import repair_progress
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import PlaceSize, place_size, rating_of_share
+from hvgui.cluster.rules.storage.pool_capacity import drive_used_bytes
+from hvgui.cluster.rules.storage.pool_health import repair_progress
+from hvgui.cluster.rules.storage.volume_space import PlaceSize, place_size, rating_of_share
+from hvgui.cluster.rules.vms.guests import bus_order, disk_at
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.volume_space import StoragePlace, VmSpace, place_size, vm_space
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, VmSpace, place_size, vm_space
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView

@@ -13,20 +13,20 @@ from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
-from hvgui.cluster.rules.dynamic_memory import (
-    SHORTAGE_RATING,
-    MemoryStatus,
-    is_dynamic,
-    memory_status,
-    pressure,
-)
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     MEMORY_DEMAND,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.node_drives import drive_of
+from hvgui.cluster.rules.storage.node_drives import drive_of
+from hvgui.cluster.rules.vms.dynamic_memory import (
+    SHORTAGE_RATING,
+    MemoryStatus,
+    is_dynamic,
+    memory_status,
+    pressure,
+)
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolated_node

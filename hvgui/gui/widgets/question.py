@@ -12,7 +12,7 @@ from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.vm_lookup import namesakes_in
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.commands.context import CommandContext

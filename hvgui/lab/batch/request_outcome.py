@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds

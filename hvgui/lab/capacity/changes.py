@@ -22,7 +22,7 @@ from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, VirtualMachine, is_
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.results.capacity import CapacityResource, OversizedVm, VmRoom
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.volume_space import NEARLY_FULL
+from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL
 from hvgui.cluster.values.calendar import MONTH_DAYS
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names

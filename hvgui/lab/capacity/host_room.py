@@ -11,10 +11,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource, LimitedBy, NewVmSize, VmRoom
-from hvgui.cluster.rules import past_use
 from hvgui.cluster.rules.knowledge.figures import MEMORY_IN_USE, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
-from hvgui.cluster.rules.volume_space import NEARLY_FULL, StoragePlace, place_size
+from hvgui.cluster.rules.measurements import past_use
+from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, StoragePlace, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names, plural

@@ -20,7 +20,7 @@ from hvgui.cluster.rules.knowledge.figures import (
 )
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
 from hvgui.cluster.rules.licenses import core_licenses
-from hvgui.cluster.rules.volume_space import NEARLY_FULL
+from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL
 from hvgui.cluster.values.calendar import MONTH_DAYS, format_month
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run

@@ -38,7 +38,7 @@ from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy
 from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve
 from hvgui.cluster.rules.licenses import core_licenses
-from hvgui.cluster.rules.volume_space import NEARLY_FULL
+from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked

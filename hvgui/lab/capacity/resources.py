@@ -18,7 +18,6 @@ from hvgui.cluster.results.capacity import (
     ResourceKind,
     Runway,
 )
-from hvgui.cluster.rules import past_use, pool_capacity
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     CPU_USAGE,
@@ -26,7 +25,9 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
-from hvgui.cluster.rules.past_use import PastUse
+from hvgui.cluster.rules.measurements import past_use
+from hvgui.cluster.rules.measurements.past_use import PastUse
+from hvgui.cluster.rules.storage import pool_capacity
 from hvgui.lab.capacity.held_memory import HeldMemory
 from hvgui.lab.capacity.returning_vms import returning_vms, with_returned_vms
 from hvgui.requests.verdicts.failures import OF_ROOM

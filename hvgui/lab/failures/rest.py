@@ -9,7 +9,7 @@ from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.storage_access import disk_access, needed_disks
+from hvgui.cluster.rules.storage.storage_access import disk_access, needed_disks
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run

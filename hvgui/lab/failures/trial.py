@@ -14,9 +14,9 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, SpanState, VmOutage
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfOutcome
 from hvgui.cluster.rules.fault_domains import sans_of
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
 from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run

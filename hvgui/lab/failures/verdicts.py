@@ -12,7 +12,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
 )
 from hvgui.cluster.results.what_if import VmFate, WhatIfOutcome
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.requests.failover_rules.n_minus_1 import LossResult
 from hvgui.requests.verdicts.failures import FailureVerdicts
 

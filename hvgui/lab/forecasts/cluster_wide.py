@@ -16,7 +16,7 @@ from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.time_range import TimeRange, duration_text
 from hvgui.cluster.rules.fault_domains import sans_of
-from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds

@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.blackout import harm_of_moves
-from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run

@@ -23,8 +23,8 @@ from hvgui.cluster.results.what_if import (
     SideQuestion,
     SideSubject,
 )
-from hvgui.cluster.rules.pool_capacity import POOL_FROM
 from hvgui.cluster.rules.release_change import on_release
+from hvgui.cluster.rules.storage.pool_capacity import POOL_FROM
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample

@@ -15,9 +15,9 @@ from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, duration_text
-from hvgui.cluster.rules.domain_controllers import may_be_controller
 from hvgui.cluster.rules.knowledge.gaps import doubts, doubts_on_moving, gap_clause
-from hvgui.cluster.rules.time_ranges import time_range_of, unmeasured_speed_text
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of, unmeasured_speed_text
+from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds

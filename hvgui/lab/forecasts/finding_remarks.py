@@ -18,7 +18,7 @@ from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.problems import (
     BLIND_SPOT,

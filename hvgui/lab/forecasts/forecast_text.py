@@ -13,8 +13,8 @@ from hvgui.cluster.results.harm_answer import clients_brief
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.lab.forecasts.cluster_wide import affects_whole_cluster

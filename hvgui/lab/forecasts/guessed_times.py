@@ -10,7 +10,7 @@ from hvgui.cluster.results.time_range import (
     REAL_BLACKOUT_SECONDS,
     TimeRange,
 )
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.lab.messages.frames import Forecast, Span
 
 MODEL_SHARE = 0.05

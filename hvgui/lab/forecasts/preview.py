@@ -20,9 +20,9 @@ from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.metrics import Column, MetricsSample, MigrationProgress
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.pool_health import copy_progress, repair_progress, unprotected_bytes
-from hvgui.cluster.rules.time_ranges import time_range_of
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
+from hvgui.cluster.rules.storage.pool_health import copy_progress, repair_progress, unprotected_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run

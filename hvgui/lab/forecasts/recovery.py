@@ -12,7 +12,7 @@ from hvgui.cluster.records.nodes import DrainState, Node
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import SpanState, StateSpan
 from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run

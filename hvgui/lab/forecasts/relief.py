@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.harm import SECONDS_AFTER_JOB, Harm, HarmKind, VmHarm
-from hvgui.cluster.rules.volume_space import StoragePlace, known_room, places_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, places_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, nanoseconds

@@ -13,7 +13,7 @@ from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import harm_of_moves
-from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
 from hvgui.lab.forecasts.cluster_wide import (
     ClusterForecast,
 )

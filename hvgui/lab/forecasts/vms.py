@@ -12,8 +12,8 @@ from hvgui.cluster.records.snapshots import Snapshot, by_id, deleted, file_bytes
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.time_ranges import time_range_of
-from hvgui.cluster.rules.volume_space import known_room, places_of
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
+from hvgui.cluster.rules.storage.volume_space import known_room, places_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, in_seconds, nanoseconds
 from hvgui.engine import run

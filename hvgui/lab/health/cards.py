@@ -34,10 +34,10 @@ from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, open_faults
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair
-from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.storage_access import offline_pool_luns
+from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import Loss, outlook
+from hvgui.cluster.rules.storage.storage_access import offline_pool_luns
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.health.evidence import HealthEvidence

@@ -25,7 +25,7 @@ from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, is_looked_for
 from hvgui.cluster.rules.knowledge.gaps import doubts, questions_asked
 from hvgui.cluster.rules.reported_faults import vms_with
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world

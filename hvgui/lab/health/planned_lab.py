@@ -16,7 +16,7 @@ from hvgui.cluster.results.capacity import VmRoom
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationReport, Verdict
-from hvgui.cluster.rules.workloads import MORNING_SECONDS
+from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world

@@ -14,7 +14,7 @@ from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import as_failed
-from hvgui.cluster.rules.connectivity import can_communicate
+from hvgui.cluster.rules.network.connectivity import can_communicate
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds

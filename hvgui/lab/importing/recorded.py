@@ -17,7 +17,7 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.past_migrations import PastMigration
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.windows_events import LogExcerpt
-from hvgui.cluster.rules.timed_jobs import with_timed_jobs
+from hvgui.cluster.rules.measurements.timed_jobs import with_timed_jobs
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.accounting.causes import with_causes
 from hvgui.exchange.inventory.format.powershell_json import InventoryError

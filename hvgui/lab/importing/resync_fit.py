@@ -19,7 +19,7 @@ from hvgui.cluster.records.past_nights import PastResync
 from hvgui.cluster.records.storage import HOT_SHARE
 from hvgui.cluster.records.storage_pool import ResyncFit
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
-from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, READ_SHARE
+from hvgui.cluster.rules.storage.pool_capacity import ASSUMED_IOPS, READ_SHARE
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.portable_math import expm1
 from hvgui.engine.new_world import new_world

@@ -8,8 +8,8 @@ from datetime import datetime
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import ResyncFit
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
-from hvgui.cluster.rules.patch_times import PatchTime, install_time, restart_time
-from hvgui.cluster.rules.pool_capacity import resync_per_written_byte
+from hvgui.cluster.rules.measurements.patch_times import PatchTime, install_time, restart_time
+from hvgui.cluster.rules.storage.pool_capacity import resync_per_written_byte
 from hvgui.cluster.rules.versions import oldest_release
 from hvgui.cluster.values.calendar import format_day
 from hvgui.cluster.values.units import format_bytes, format_seconds

@@ -27,8 +27,8 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
-from hvgui.cluster.rules.connectivity import distance_of
-from hvgui.cluster.rules.pool_health import present_outage
+from hvgui.cluster.rules.network.connectivity import distance_of
+from hvgui.cluster.rules.storage.pool_health import present_outage
 from hvgui.cluster.values.calendar import DAY_NS, format_time_of_day
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Silent, World

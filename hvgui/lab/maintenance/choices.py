@@ -16,7 +16,7 @@ from hvgui.cluster.records.settings import NodeOutcome, NodeTurn, PlanStep, Repa
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, NightStep, NodeNight, NodeResult, StepSpan
 from hvgui.cluster.rules.live_migration import move_type_threshold
-from hvgui.cluster.rules.patch_times import MAX_STEP_SECONDS, MIN_RESTART_SECONDS
+from hvgui.cluster.rules.measurements.patch_times import MAX_STEP_SECONDS, MIN_RESTART_SECONDS
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names

@@ -27,8 +27,8 @@ from hvgui.cluster.results.maintenance_plan import (
     worst_first,
 )
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.pool_capacity import ASSUMED_IOPS, without_disk_load
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds, nanoseconds

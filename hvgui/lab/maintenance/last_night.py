@@ -18,7 +18,7 @@ from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, sentenc
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, Night, format_minutes
 from hvgui.cluster.results.night_comparison import ComparedNode, NightComparison
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.patch_times import install_time, restart_time
+from hvgui.cluster.rules.measurements.patch_times import install_time, restart_time
 from hvgui.cluster.rules.versions import oldest_release
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.names import list_names

@@ -25,7 +25,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.blackout import harm_of_move
-from hvgui.cluster.rules.time_ranges import busy_seconds, time_range_of
+from hvgui.cluster.rules.measurements.time_ranges import busy_seconds, time_range_of
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world

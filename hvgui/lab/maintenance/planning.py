@@ -33,7 +33,7 @@ from hvgui.cluster.results.maintenance_plan import (
     OtherRun,
     Stage,
 )
-from hvgui.cluster.rules.calibration import accuracy_line
+from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World

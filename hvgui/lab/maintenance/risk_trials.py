@@ -24,8 +24,8 @@ from hvgui.cluster.results.verdict import (
     VerdictValue,
 )
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
-from hvgui.cluster.rules.pool_health import present_outage
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among
+from hvgui.cluster.rules.storage.pool_health import present_outage
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds

@@ -32,8 +32,8 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.live_migration import transport_of
-from hvgui.cluster.rules.pool_capacity import REPAIR_SPEED_FROM
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.pool_capacity import REPAIR_SPEED_FROM
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import nanoseconds

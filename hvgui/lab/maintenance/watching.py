@@ -23,9 +23,9 @@ from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.results.maintenance_plan import Downtime, FullestNode, VmNight
 from hvgui.cluster.rules.blackout import harm_of_move
 from hvgui.cluster.rules.fault_domains import storage_site
+from hvgui.cluster.rules.measurements.time_ranges import range_of_task
+from hvgui.cluster.rules.network.switches import NetworkOutages, is_any_link_down, unbound_switches
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down, unbound_switches
-from hvgui.cluster.rules.time_ranges import range_of_task
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS

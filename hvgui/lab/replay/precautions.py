@@ -10,8 +10,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import ResiliencySettings
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import Priority, VirtualMachine
-from hvgui.cluster.rules.domain_controllers import may_be_controller
 from hvgui.cluster.rules.quorum import members, model_of
+from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.lab.health.findings.apart import anti_affinity_requests, groups_on_one_node, moves_apart

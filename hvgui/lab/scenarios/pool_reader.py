@@ -22,9 +22,9 @@ from hvgui.cluster.records.storage_pool import (
     StoragePool,
     lun_name_of,
 )
-from hvgui.cluster.rules import pool_capacity
-from hvgui.cluster.rules.pool_health import pool_volume_name
-from hvgui.cluster.rules.thin_volumes import why_not_thin
+from hvgui.cluster.rules.storage import pool_capacity
+from hvgui.cluster.rules.storage.pool_health import pool_volume_name
+from hvgui.cluster.rules.storage.thin_volumes import why_not_thin
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.exchange.building.cluster_builder import ClusterBuilder, with_pool

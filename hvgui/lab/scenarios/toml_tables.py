@@ -16,7 +16,7 @@ from typing import Any, Protocol, TypeVar, cast
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.vm_lookup import ambiguous_name_text, vms_called
+from hvgui.cluster.rules.vms.vm_lookup import ambiguous_name_text, vms_called
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import (
     format_bytes,

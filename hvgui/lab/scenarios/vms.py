@@ -37,9 +37,9 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import FailoverPolicy, VirtualMachine, VmState, memory_files
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import Profile, capabilities, runs_version
-from hvgui.cluster.rules.guests import usual_guest
-from hvgui.cluster.rules.new_files import MADE_UP_ROOT
-from hvgui.cluster.rules.switches import mac_text
+from hvgui.cluster.rules.network.switches import mac_text
+from hvgui.cluster.rules.storage.new_files import MADE_UP_ROOT
+from hvgui.cluster.rules.vms.guests import usual_guest
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, PAGE_BYTES, TIB, format_bytes, format_compared_bytes
 from hvgui.exchange.building.cluster_builder import ClusterBuilder, random_guid

@@ -12,7 +12,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding, Verdict
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.storage_access import lun_is_online
+from hvgui.cluster.rules.storage.storage_access import lun_is_online
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,
     ValidationTest,

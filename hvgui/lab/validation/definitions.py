@@ -26,8 +26,8 @@ from hvgui.cluster.results.validation import (
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.quorum import model_of
-from hvgui.cluster.rules.storage_access import is_working, lun_is_online
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.storage_access import is_working, lun_is_online
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform

@@ -10,7 +10,7 @@ from hvgui.cluster.results.validation import Category, Listing, ValidationFindin
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.storage_access import path_bytes_per_second, path_is_up
+from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second, path_is_up
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
 from hvgui.lab.validation import bases

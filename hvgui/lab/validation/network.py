@@ -10,9 +10,9 @@ from itertools import combinations
 from hvgui.cluster.records.network import SLOW_LINK, Link, Network, NetworkRole
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
-from hvgui.cluster.rules.connectivity import are_joined, miss_share
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
-from hvgui.cluster.rules.switchless import direct_networks, pairs_without_cable
+from hvgui.cluster.rules.network.connectivity import are_joined, miss_share
+from hvgui.cluster.rules.network.switchless import direct_networks, pairs_without_cable
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.lab.validation.definitions import (

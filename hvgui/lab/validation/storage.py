@@ -16,12 +16,12 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
-from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
 )
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
+from hvgui.cluster.rules.network.connectivity import are_joined
 from hvgui.cluster.rules.quorum import (
     is_witness_in_dfs,
     is_witness_on_any_node,
@@ -29,7 +29,7 @@ from hvgui.cluster.rules.quorum import (
     reaches_witness,
     witness_lun,
 )
-from hvgui.cluster.rules.storage_access import (
+from hvgui.cluster.rules.storage.storage_access import (
     is_working,
     lun_is_online,
     path_is_up,

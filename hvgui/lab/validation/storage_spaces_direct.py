@@ -14,15 +14,15 @@ from hvgui.cluster.records.network import GIGABIT, Network
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.pool_capacity import capacity
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.quorum import model_of
+from hvgui.cluster.rules.storage.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_health import (
     health,
     pool_volume_name,
     why_offline,
     why_unhealthy,
 )
-from hvgui.cluster.rules.quorum import model_of
-from hvgui.cluster.rules.storage_access import storage_networks
+from hvgui.cluster.rules.storage.storage_access import storage_networks
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.lab.validation.definitions import (

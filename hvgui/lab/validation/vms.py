@@ -13,7 +13,7 @@ from hvgui.cluster.results.verdict import (
     VerdictValue,
 )
 from hvgui.cluster.rules.knowledge.details import may_lack_components
-from hvgui.cluster.rules.switches import every_switch, vms_on_switch
+from hvgui.cluster.rules.network.switches import every_switch, vms_on_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.lab.failures.crashes import try_harmful_crashes
 from hvgui.lab.failures.verdicts import loss_as_tried, verdict_of_trial

@@ -34,7 +34,7 @@ from hvgui.cluster.results.what_if import (
     WhatIfReport,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubts
-from hvgui.cluster.rules.pool_health import has_data, pool_quorum, present_outage
+from hvgui.cluster.rules.storage.pool_health import has_data, pool_quorum, present_outage
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.engine.metrics import node_cpu_shares

@@ -25,7 +25,7 @@ from hvgui.cluster.results.incident_text import duration_text
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.storage_access import Access
+from hvgui.cluster.rules.storage.storage_access import Access
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds
 from hvgui.lab.failures.trial import FailureTrial

@@ -19,9 +19,9 @@ from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
 from hvgui.cluster.rules.knowledge.volume_facts import unread_volumes
-from hvgui.cluster.rules.pool_health import present_outage, repair_progress
-from hvgui.cluster.rules.time_ranges import time_range_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
+from hvgui.cluster.rules.storage.pool_health import present_outage, repair_progress
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run

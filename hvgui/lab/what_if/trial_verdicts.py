@@ -20,7 +20,7 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.knowledge.gaps import doubts, doubts_on_moving, gap_clause
-from hvgui.cluster.rules.storage_access import offline_pool_luns
+from hvgui.cluster.rules.storage.storage_access import offline_pool_luns
 from hvgui.lab.failures.verdicts import verdict_of_trial
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover_rules.reason_text import reason_clause

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.rules.time_ranges import MIGRATION_FACTOR
+from hvgui.cluster.rules.measurements.time_ranges import MIGRATION_FACTOR
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.engine import run

@@ -9,7 +9,7 @@ from functools import partial
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import TimedJob
-from hvgui.cluster.rules.timed_jobs import with_timed_jobs
+from hvgui.cluster.rules.measurements.timed_jobs import with_timed_jobs
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.happenings import JobOutcome
 from hvgui.exchange.recording.step_records import StepEnd, StepRecord

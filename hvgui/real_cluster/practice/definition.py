@@ -11,7 +11,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.workloads import MORNING_SECONDS, by_the_clock
+from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS, by_the_clock
 from hvgui.exchange.building.samples import (
     NetworkTable,
     NodeTable,

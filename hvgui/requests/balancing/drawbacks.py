@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.domain_controllers import may_be_controller
 from hvgui.cluster.rules.fault_domains import storage_site
+from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.host_rules import soft_conflicts
 from hvgui.requests.failover_rules.order import hosts_anti_affined

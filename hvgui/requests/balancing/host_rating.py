@@ -34,9 +34,9 @@ from hvgui.cluster.rules.knowledge.figures import (
 )
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy
+from hvgui.cluster.rules.network.switches import NetworkOutages, macs_left, uncommon_switches
 from hvgui.cluster.rules.numa import nodes_without_spanning
-from hvgui.cluster.rules.switches import NetworkOutages, macs_left, uncommon_switches
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_percent, format_rate

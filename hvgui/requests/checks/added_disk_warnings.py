@@ -10,7 +10,7 @@ from hvgui.cluster.records.snapshots import CheckpointPurpose, shown
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import in_terms_of
-from hvgui.cluster.rules.protection import is_shared_vhdx
+from hvgui.cluster.rules.vms.protection import is_shared_vhdx
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.disk_plan import DiskPlan
 from hvgui.requests.core.powershell import is_2016

@@ -15,7 +15,6 @@ from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.knowledge.assumptions import (
     Assumption,
     MoreNodeMemory,
@@ -34,8 +33,9 @@ from hvgui.cluster.rules.knowledge.gaps import (
     gap_clause,
     gap_remedy,
 )
-from hvgui.cluster.rules.switches import uncommon_switches
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.network.switches import uncommon_switches
+from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.requests.core.guesses import GuessedRefusal

@@ -32,17 +32,17 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.tasks import AddedDisks
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules import guests
-from hvgui.cluster.rules.file_users import comparable_path, other_users
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.new_files import (
+from hvgui.cluster.rules.storage.file_users import comparable_path, other_users
+from hvgui.cluster.rules.storage.new_files import (
     lun_root,  # noqa: F401  a released name of this module
     new_folder,
     tidy_folder,
 )
-from hvgui.cluster.rules.protection import disk_chains
-from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
-from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.rules.storage.storage_access import disk_access, is_working, reaches_lun, shared_disk
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.rules.vms import guests
+from hvgui.cluster.rules.vms.protection import disk_chains
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, is_device_name, plural
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, one_line

@@ -19,7 +19,7 @@ from hvgui.cluster.records.storage import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.assumptions import MoreControllers
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vm_hardware import dvd_slots_of
+from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
 from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.problems import Problem
 

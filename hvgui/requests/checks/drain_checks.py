@@ -12,10 +12,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority, ReadFault, VirtualMachine, VmState
-from hvgui.cluster.rules.file_users import real_path
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems, needs_key

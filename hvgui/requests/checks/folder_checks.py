@@ -9,9 +9,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.new_files import is_on_own_drive, is_stand_in, place_name, tidy_folder
-from hvgui.cluster.rules.node_drives import drives_of
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.new_files import is_on_own_drive, is_stand_in, place_name, tidy_folder
+from hvgui.cluster.rules.storage.node_drives import drives_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import is_device_name, list_names
 from hvgui.cluster.values.units import one_line

@@ -21,8 +21,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import runs_version
 from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.network.switches import protected_inner_adapters
 from hvgui.cluster.rules.reported_faults import vms_with
-from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.versions import needs_slat, release_of, version_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import plural

@@ -13,12 +13,12 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
 from hvgui.cluster.releases.profiles import in_terms_of
-from hvgui.cluster.rules.domain_controllers import may_be_controller
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
-from hvgui.cluster.rules.new_files import is_stand_in, new_root
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.new_files import is_stand_in, new_root
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names

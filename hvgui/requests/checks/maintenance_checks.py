@@ -9,8 +9,8 @@ from hvgui.cluster.records.quorum import Tally
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
-from hvgui.cluster.rules.pool_health import offline_without
 from hvgui.cluster.rules.quorum import quorum_status, tally_of
+from hvgui.cluster.rules.storage.pool_health import offline_without
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains

@@ -14,9 +14,9 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.storage.volume_space import memory_file_place
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, RESIZED_MEMORY_VERSION, has_version, version_of
-from hvgui.cluster.rules.vm_wording import vm_state_words
-from hvgui.cluster.rules.volume_space import memory_file_place
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.units import MEMORY_STEP_BYTES, MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.assumptions import heartbeat_warnings, with_assumed_memory
 from hvgui.requests.checks.host_rules import older_version, restarts_to_move, shrinking_problems

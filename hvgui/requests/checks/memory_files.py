@@ -22,7 +22,7 @@ from hvgui.cluster.records.vms import (
     reserves_memory_file,
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.volume_space import StoragePlace, has_less_room, memory_file_place, room_limit
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room, memory_file_place, room_limit
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.space_checks import reserve_warnings

@@ -11,14 +11,14 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import is_driver_silent, reclaimable_bytes, why_it_stands
-from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.knowledge.corrections import resized
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.numa import largest_numa_node
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.dynamic_memory import is_driver_silent, reclaimable_bytes, why_it_stands
+from hvgui.cluster.rules.vms.guests import is_linux
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.requests.checks.assumptions import heartbeat_warnings
 from hvgui.requests.checks.memory_checks import is_resized_while_running, sizes_by_name

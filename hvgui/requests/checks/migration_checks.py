@@ -17,14 +17,15 @@ from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.rules.file_users import real_path
 from hvgui.cluster.rules.knowledge.assumptions import SharedDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.live_migration import (
     live_migration_default,
     storage_migration_limit,
 )
-from hvgui.cluster.rules.storage_access import (
+from hvgui.cluster.rules.network.switches import loses_networks, protected_inner_adapters
+from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.storage.storage_access import (
     Access,
     is_open_to_all,
     is_out_of_service,
@@ -32,10 +33,9 @@ from hvgui.cluster.rules.storage_access import (
     reaches_lun,
     volume_access,
 )
-from hvgui.cluster.rules.switches import loses_networks, protected_inner_adapters
 from hvgui.cluster.rules.versions import binding_features
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_compared_bytes

@@ -11,13 +11,13 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.network import GIGABIT, SLOW_LINK, Network
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.live_migration import (
     has_multichannel,
     smb_limit,
 )
-from hvgui.cluster.rules.switchless import seconds_to_find
+from hvgui.cluster.rules.network.connectivity import are_joined
+from hvgui.cluster.rules.network.switchless import seconds_to_find
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_link_speed, format_seconds

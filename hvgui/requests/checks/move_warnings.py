@@ -15,12 +15,12 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import IntegrationService, MoveType, StopAction
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import drain_targets, leaving_vms
-from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.numa import nodes_too_narrow_for
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.assumptions import assumed_switch_warnings

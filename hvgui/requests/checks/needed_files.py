@@ -8,9 +8,9 @@ from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.file_users import other_users, real_path, vms_built_on
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.file_users import other_users, real_path, vms_built_on
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.problems import Problem, warning

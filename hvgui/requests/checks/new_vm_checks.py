@@ -27,9 +27,15 @@ from hvgui.cluster.records.vms import (
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.consistency import MAX_FIGURE, inconsistencies, is_valid_region, out_of_range, vm_beyond_limits
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun
-from hvgui.cluster.rules.switches import free_macs, mac_text, macs_left, pool_of
-from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead, known_room, memory_file_place, room_limit
+from hvgui.cluster.rules.network.switches import free_macs, mac_text, macs_left, pool_of
+from hvgui.cluster.rules.storage.storage_access import disk_access, is_working, reaches_lun
+from hvgui.cluster.rules.storage.volume_space import (
+    StoragePlace,
+    growth_ahead,
+    known_room,
+    memory_file_place,
+    room_limit,
+)
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, one_line
 from hvgui.requests.checks.disk_plan import (

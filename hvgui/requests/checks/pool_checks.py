@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import MAX_POOL_NODES, DriveKey, DriveState, Health
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import (
     PoolOutage,
     drive_name,
     has_data,

@@ -12,8 +12,8 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, growth_at_start
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_files_bytes
-from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.rules.volume_space import (
+from hvgui.cluster.rules.storage.thin_volumes import room_bytes
+from hvgui.cluster.rules.storage.volume_space import (
     StoragePlace,
     is_space_unread,
     memory_file_place,

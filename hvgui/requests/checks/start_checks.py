@@ -13,11 +13,11 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings, Scheduling
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
-from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.network.switches import inner_switches, lacking_switches
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.storage_access import disk_access
-from hvgui.cluster.rules.switches import inner_switches, lacking_switches
+from hvgui.cluster.rules.storage.storage_access import disk_access
+from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
+from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural

@@ -9,9 +9,9 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.switches import lacking_switches
+from hvgui.cluster.rules.network.switches import lacking_switches
 from hvgui.cluster.rules.versions import version_of
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_needs import binding_files

@@ -13,7 +13,7 @@ from hvgui.cluster.records.storage import DiskKind, Lun, San, StoragePath, Virtu
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine, reserves_memory_file
 from hvgui.cluster.rules.effects import Effect, stopping
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage_access import (
+from hvgui.cluster.rules.storage.storage_access import (
     Access,
     disk_access,
     is_working,
@@ -22,8 +22,8 @@ from hvgui.cluster.rules.storage_access import (
     reaches_lun,
     slow_san,
 )
-from hvgui.cluster.rules.thin_volumes import is_limited_by_pool
-from hvgui.cluster.rules.volume_space import StoragePlace, has_less_room, memory_file_place, room_limit
+from hvgui.cluster.rules.storage.thin_volumes import is_limited_by_pool
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room, memory_file_place, room_limit
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds

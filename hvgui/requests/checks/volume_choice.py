@@ -10,10 +10,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.new_files import folder_on_drive, new_root
-from hvgui.cluster.rules.node_drives import drives_of
-from hvgui.cluster.rules.storage_access import Access, has_failed, lun_access, lun_is_online, volume_access
-from hvgui.cluster.rules.volume_space import (
+from hvgui.cluster.rules.storage.new_files import folder_on_drive, new_root
+from hvgui.cluster.rules.storage.node_drives import drives_of
+from hvgui.cluster.rules.storage.storage_access import Access, has_failed, lun_access, lun_is_online, volume_access
+from hvgui.cluster.rules.storage.volume_space import (
     WARNING_DAYS,
     PlaceSize,
     StoragePlace,
@@ -136,7 +136,7 @@ class VolumeOption(msgspec.Struct, frozen=True):
 
 def volume_option(cluster: Cluster, place: StoragePlace, needed_bytes: int, node: NodeId | None = None) -> VolumeOption:
     """Return what more files would do to a place. `node` is the one that writes them."""
-    from hvgui.cluster.rules.past_use import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
+    from hvgui.cluster.rules.measurements.past_use import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
 
     size = place_size(cluster, place)
     days_left = None

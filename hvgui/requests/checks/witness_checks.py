@@ -11,7 +11,7 @@ from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import Tally
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.quorum import assigned_votes, is_share_served, quorum_status, witness_node, witness_vm
-from hvgui.cluster.rules.storage_access import disk_access, needed_disks
+from hvgui.cluster.rules.storage.storage_access import disk_access, needed_disks
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.core.problems import Problem, warning

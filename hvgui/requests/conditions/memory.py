@@ -7,8 +7,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.vm_settings import MemorySettings
-from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.units import MEMORY_STEP_BYTES, format_bytes
 from hvgui.requests.checks.memory_checks import is_resized_while_running
 from hvgui.requests.checks.memory_warnings import LINUX_MINIMUM_BYTES, LINUX_STEP_BYTES

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.requests.conditions import migration_fixes as fixes
 from hvgui.requests.conditions.condition import Condition, Handling, JobConditions
 from hvgui.requests.conditions.migration_fixes import Migration

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import IntegrationService
-from hvgui.cluster.rules.switches import lacking_switches, protected_inner_adapters, switch_named
+from hvgui.cluster.rules.network.switches import lacking_switches, protected_inner_adapters, switch_named
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.drain_checks import still_there
 from hvgui.requests.checks.migration_networks import faster_network, migration_network

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.new_files import (
+from hvgui.cluster.rules.storage.new_files import (
     SHARED_STAND_IN,
     UNREAD_FILE,
     doubtful_disks,
@@ -22,8 +22,8 @@ from hvgui.cluster.rules.new_files import (
     place_name,
     stand_in,
 )
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.core.powershell import LITERAL_OR_COMMENT, asked, quoted, steps, stop_if, unquoted

@@ -17,7 +17,7 @@ from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.rules.knowledge.facts import Fact, source_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.core.powershell import changes
 from hvgui.requests.core.request import Request

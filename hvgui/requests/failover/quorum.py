@@ -23,7 +23,7 @@ from hvgui.cluster.records.quorum import (
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, voters, witness_lun
-from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.rules.storage.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.requests.bases import JoinedRequest, NodeRequest
 from hvgui.requests.checks.isolation_checks import Isolation

@@ -26,11 +26,11 @@ from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.results.verdict import Answer, Reason, ReasonCode
-from hvgui.cluster.rules.connectivity import is_alive
-from hvgui.cluster.rules.pool_health import online_volumes, present_outage
+from hvgui.cluster.rules.network.connectivity import is_alive
+from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import quorum_status_among, with_assigned_votes, witness_node
-from hvgui.cluster.rules.storage_access import luns_lost_with, reaches_lun
-from hvgui.cluster.rules.switches import NetworkOutages
+from hvgui.cluster.rules.storage.pool_health import online_volumes, present_outage
+from hvgui.cluster.rules.storage.storage_access import luns_lost_with, reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.requests.checks.host_needs import meets_needs, needs_key
 from hvgui.requests.checks.memory_files import vms_near_the_limit

@@ -14,7 +14,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import lost_networks
+from hvgui.cluster.rules.network.switches import lost_networks
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.checks.memory_files import first_without_room

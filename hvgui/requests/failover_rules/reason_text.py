@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS
 from hvgui.cluster.results.verdict import Reason, ReasonCode
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
-from hvgui.cluster.rules.storage_access import offline_pool_luns
+from hvgui.cluster.rules.storage.storage_access import offline_pool_luns
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_percent, in_seconds

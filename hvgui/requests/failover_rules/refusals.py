@@ -9,9 +9,9 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import promised_bytes
-from hvgui.cluster.rules.storage_access import disk_access
-from hvgui.cluster.rules.switches import lacking_switches
+from hvgui.cluster.rules.network.switches import lacking_switches
+from hvgui.cluster.rules.storage.storage_access import disk_access
+from hvgui.cluster.rules.vms.dynamic_memory import promised_bytes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems

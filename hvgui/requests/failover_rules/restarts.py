@@ -22,16 +22,16 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import CurveKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState, as_failed, growth_at_start
-from hvgui.cluster.rules.dynamic_memory import (
+from hvgui.cluster.rules.fault_domains import sans_of
+from hvgui.cluster.rules.storage.storage_access import reaches_lun
+from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
+from hvgui.cluster.rules.vms.dynamic_memory import (
     BALLOON_BYTES_PER_SECOND,
     HOT_ADD_BYTES_PER_SECOND,
     QUANTUM_BYTES,
     takes_part,
     target_bytes,
 )
-from hvgui.cluster.rules.fault_domains import sans_of
-from hvgui.cluster.rules.storage_access import reaches_lun
-from hvgui.cluster.rules.volume_space import memory_file_place, put_used_bytes
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.requests.checks.memory_files import with_file_for_boot
 from hvgui.requests.checks.migration_checks import own_luns

@@ -19,8 +19,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import can_release_memory, reclaimable_bytes
-from hvgui.cluster.rules.storage_access import is_open_to_all
+from hvgui.cluster.rules.storage.storage_access import is_open_to_all
+from hvgui.cluster.rules.vms.dynamic_memory import can_release_memory, reclaimable_bytes
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.host_needs import needs_key
 from hvgui.requests.checks.migration_checks import storage_problems

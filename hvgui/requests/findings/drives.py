@@ -8,8 +8,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
 from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair
-from hvgui.cluster.rules.pool_health import drive_name, drive_warning, health, offline_without
+from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import drive_name, drive_warning, health, offline_without
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.pool_checks import volume_names

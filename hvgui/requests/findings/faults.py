@@ -15,7 +15,7 @@ from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, severity_of_fault, still_applies
 from hvgui.cluster.rules.health.check import Each, FaultRule, volume_of
 from hvgui.cluster.rules.knowledge.gaps import open_faults
-from hvgui.cluster.rules.node_drives import with_present_drives
+from hvgui.cluster.rules.storage.node_drives import with_present_drives
 from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural

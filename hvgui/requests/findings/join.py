@@ -15,7 +15,7 @@ from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, checks_of, kind_in_table
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.guesses import unless_guessed

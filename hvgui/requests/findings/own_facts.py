@@ -13,7 +13,7 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import gap_of, source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.requests.core.needs import Needs, gap_of_vm, unread_warning
 from hvgui.requests.core.problems import NOT_SIMULATED, Problem, blockers
 from hvgui.requests.core.request import Request

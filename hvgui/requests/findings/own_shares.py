@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.fault_doubts import SHARE_INSIDE, files_on_inner_shares
-from hvgui.cluster.rules.own_shares import node_with_share, server_of, shares_on
+from hvgui.cluster.rules.storage.own_shares import node_with_share, server_of, shares_on
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vms, some_vms

@@ -9,7 +9,7 @@ from hvgui.cluster.records.protection import Replication, ReplicationRole
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.protection import DAY_SECONDS, age_text
+from hvgui.cluster.rules.vms.protection import DAY_SECONDS, age_text
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.findings.parts import WARNING, key_of, of_vm, some_vms
 from hvgui.requests.health.report import HealthFinding, HealthFix

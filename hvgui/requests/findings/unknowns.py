@@ -16,7 +16,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.knowledge.gap_index import may_lack_facts
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_phrase, gap_remedy
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.guesses import NotKnown

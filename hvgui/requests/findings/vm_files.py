@@ -14,13 +14,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.protection import (
+from hvgui.cluster.rules.vms.protection import (
     MAX_CHAIN_LINKS,
     age_text,
     chain_links,
     disk_chains,
 )
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes

@@ -13,9 +13,15 @@ from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.results.use_trend import UseRise, UseTrend
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.facts import explained_source
-from hvgui.cluster.rules.node_drives import drive_at
-from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
-from hvgui.cluster.rules.volume_space import WARNING_DAYS, StoragePlace, place_size, rating_of_share, rating_of_space
+from hvgui.cluster.rules.storage.node_drives import drive_at
+from hvgui.cluster.rules.storage.thin_volumes import is_limited_by_pool, room_bytes
+from hvgui.cluster.rules.storage.volume_space import (
+    WARNING_DAYS,
+    StoragePlace,
+    place_size,
+    rating_of_share,
+    rating_of_space,
+)
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
@@ -75,7 +81,7 @@ def full_drive(cluster: Cluster, drive: NodeDrive) -> HealthFinding | None:
 
 def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     """Return the finding on a volume's space, if it has too little."""
-    from hvgui.cluster.rules.past_use import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
+    from hvgui.cluster.rules.measurements.past_use import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
 
     growth = past_use_of(cluster, volume).trend
     free_bytes = max(0, room_bytes(cluster, volume))

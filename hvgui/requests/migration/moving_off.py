@@ -12,11 +12,11 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.past_use import past_use_of
-from hvgui.cluster.rules.storage_access import has_failed, volume_access
-from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.rules.vm_wording import vm_state_words
-from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, places_of, vm_space
+from hvgui.cluster.rules.measurements.past_use import past_use_of
+from hvgui.cluster.rules.storage.storage_access import has_failed, volume_access
+from hvgui.cluster.rules.storage.thin_volumes import room_bytes
+from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, places_of, vm_space
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.core.problems import capitalized

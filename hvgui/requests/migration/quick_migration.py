@@ -15,7 +15,7 @@ from hvgui.cluster.rules.effects import (
     saving,
     starting,
 )
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.equipment import SHUTDOWN_FACTS, resume_warnings, shutdown_warnings

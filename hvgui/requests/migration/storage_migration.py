@@ -17,12 +17,12 @@ from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
-from hvgui.cluster.rules.file_users import disk_files, other_users
 from hvgui.cluster.rules.live_migration import storage_migration_limit
-from hvgui.cluster.rules.new_files import new_folder
-from hvgui.cluster.rules.storage_access import disk_access, others_with
-from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, no_disks_text, vm_state_words
-from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place, writing_in
+from hvgui.cluster.rules.storage.file_users import disk_files, other_users
+from hvgui.cluster.rules.storage.new_files import new_folder
+from hvgui.cluster.rules.storage.storage_access import disk_access, others_with
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, writing_in
+from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, no_disks_text, vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes

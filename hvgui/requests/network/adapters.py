@@ -14,9 +14,9 @@ from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.rules.switches import connected, free_macs, switch_named
+from hvgui.cluster.rules.network.switches import connected, free_macs, switch_named
 from hvgui.cluster.rules.versions import MANY_ADAPTERS_VERSION, has_version, protects_networks
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.checks.host_rules import older_version

@@ -11,8 +11,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
-from hvgui.cluster.rules.switches import every_switch, switch_named, vms_on_switch
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.network.switches import every_switch, switch_named, vms_on_switch
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import one_line

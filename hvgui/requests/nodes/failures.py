@@ -10,7 +10,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.effects import Effect, failing_over
 from hvgui.cluster.rules.misconfigurations import (
     STOPPED_SERVICE,
@@ -22,7 +21,8 @@ from hvgui.cluster.rules.misconfigurations import (
     is_misconfigured,
     misconfigured,
 )
-from hvgui.cluster.rules.storage_access import keeps_storage
+from hvgui.cluster.rules.network.connectivity import is_alive
+from hvgui.cluster.rules.storage.storage_access import keeps_storage
 from hvgui.requests.bases import NodeRequest
 from hvgui.requests.checks.drain_checks import pool_problems
 from hvgui.requests.checks.pool_checks import leaving_warnings

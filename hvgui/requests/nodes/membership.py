@@ -8,13 +8,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.rules.connectivity import can_communicate, is_alive
 from hvgui.cluster.rules.effects import (
     Effect,
     RequestAction,
     draining,
 )
 from hvgui.cluster.rules.misconfigurations import lacks_domain
+from hvgui.cluster.rules.network.connectivity import can_communicate, is_alive
 from hvgui.cluster.rules.quorum import members, model_of, quorum_status, quorum_status_among, reaches_witness, tally_of
 from hvgui.cluster.rules.versions import binding_features, needs_slat, release_of
 from hvgui.cluster.values.ids import NodeId, VmId

@@ -22,9 +22,9 @@ from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.storage import StoragePath
 from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, computer_name_of, is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
-from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, one_line
 from hvgui.requests.bases import JoinedRequest, NodeRequest

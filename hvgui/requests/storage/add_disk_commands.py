@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKind, PartitionStyle, VirtualDisk
-from hvgui.cluster.rules.guests import GuestDisk, is_linux
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import GuestDisk, is_linux
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.requests.checks.disk_plan import DiskPlan
 from hvgui.requests.checks.disk_slots import slot_text

@@ -8,10 +8,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import is_linux
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.requests.core.needs import STATES, Facts, JobBlindSpot
 
 ADD_DISK_FACTS: Facts = {

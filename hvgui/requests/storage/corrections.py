@@ -6,8 +6,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import FileSystem, NodeDrive, San, StorageJob, StorageRoute, TimedJob, Volume
-from hvgui.cluster.rules.node_drives import as_root, drive_title
-from hvgui.cluster.rules.offloading import why_no_odx, why_no_refs
+from hvgui.cluster.rules.storage.node_drives import as_root, drive_title
+from hvgui.cluster.rules.storage.offloading import why_no_odx, why_no_refs
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes, format_rate, one_line
 from hvgui.requests.bases import JoinedRequest

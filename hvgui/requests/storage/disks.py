@@ -20,12 +20,12 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.file_users import other_users
-from hvgui.cluster.rules.new_files import UNREAD_FILE
-from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.rules.vm_hardware import dvd_slots_of
-from hvgui.cluster.rules.vm_wording import vm_state_words
-from hvgui.cluster.rules.volume_space import writing_in
+from hvgui.cluster.rules.storage.file_users import other_users
+from hvgui.cluster.rules.storage.new_files import UNREAD_FILE
+from hvgui.cluster.rules.storage.storage_access import others_with
+from hvgui.cluster.rules.storage.volume_space import writing_in
+from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.units import format_bytes, one_line
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest
 from hvgui.requests.cancel import CancelRequest

@@ -33,11 +33,11 @@ from hvgui.cluster.rules.effects import (
     RequestAction,
     writing,
 )
-from hvgui.cluster.rules.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.rules.knowledge.assumptions import SmallerDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.rules.storage.storage_access import others_with
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.rules.vms.guests import disk_at, is_linux, with_known_disks
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import is_replicated

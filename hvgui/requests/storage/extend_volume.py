@@ -17,10 +17,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import PoolVolume, StoragePool, lun_name_of
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.pool_capacity import capacity, unallocated_bytes
-from hvgui.cluster.rules.pool_health import present_outage
-from hvgui.cluster.rules.thin_volumes import promised_bytes
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.pool_capacity import capacity, unallocated_bytes
+from hvgui.cluster.rules.storage.pool_health import present_outage
+from hvgui.cluster.rules.storage.thin_volumes import promised_bytes
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.needs import Facts, JobBlindSpot

@@ -19,8 +19,8 @@ from hvgui.cluster.records.storage import (
     Slot,
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks, mount_points, used_letters
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.guests import GuestDisk, disk_at, guest_disks, mount_points, used_letters
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes, one_line
 from hvgui.requests.bases import JoinedRequest

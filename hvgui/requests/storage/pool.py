@@ -25,7 +25,7 @@ from hvgui.cluster.rules.effects import (
     RequestAction,
     stopping,
 )
-from hvgui.cluster.rules.pool_capacity import (
+from hvgui.cluster.rules.storage.pool_capacity import (
     REPAIR_SPEED_FROM,
     efficiency,
     footprint_bytes,
@@ -35,7 +35,7 @@ from hvgui.cluster.rules.pool_capacity import (
     usual_resiliency,
     why_unavailable,
 )
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_health import (
     PoolOutage,
     drive_name,
     has_data,
@@ -43,7 +43,7 @@ from hvgui.cluster.rules.pool_health import (
     pool_quorum,
     present_outage,
 )
-from hvgui.cluster.rules.thin_volumes import promised_bytes, why_not_thin
+from hvgui.cluster.rules.storage.thin_volumes import promised_bytes, why_not_thin
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.requests.bases import JoinedRequest

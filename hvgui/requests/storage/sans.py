@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Lun, San, StoragePath
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS
+from hvgui.cluster.rules.storage.storage_access import USUAL_LATENCY_SECONDS
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.requests.bases import JoinedRequest

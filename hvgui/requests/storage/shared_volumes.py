@@ -15,7 +15,7 @@ from hvgui.cluster.records.storage import Lun, LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.effects import Effect, stopping
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.storage_access import is_working, reaches_lun, redirection_networks
+from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, redirection_networks
 from hvgui.cluster.rules.versions import is_in_upgrade
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_bytes, one_line

@@ -10,8 +10,8 @@ from collections.abc import Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.verdict import Reason, ReasonCode
-from hvgui.cluster.rules.storage_access import is_on_offline_volume
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.storage_access import is_on_offline_volume
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.read_faults import stays_down
 

@@ -22,13 +22,13 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
 from hvgui.cluster.rules.fault_domains import FaultDomain, has_witness, nodes_in, places, sans_in
-from hvgui.cluster.rules.file_users import real_path
 from hvgui.cluster.rules.knowledge.facts import gap_of
 from hvgui.cluster.rules.knowledge.fault_doubts import SHARE_INSIDE, UNEXPLAINED_STATE
 from hvgui.cluster.rules.knowledge.gaps import doubts
-from hvgui.cluster.rules.pool_health import survives_any_two
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among, tally_of
-from hvgui.cluster.rules.storage_access import may_lose_storage_with
+from hvgui.cluster.rules.storage.file_users import real_path
+from hvgui.cluster.rules.storage.pool_health import survives_any_two
+from hvgui.cluster.rules.storage.storage_access import may_lose_storage_with
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity, offline_then

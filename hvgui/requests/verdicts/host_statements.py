@@ -17,13 +17,13 @@ from hvgui.cluster.records.vm_settings import StartAction, StopAction
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import gap_of, source_of
 from hvgui.cluster.rules.knowledge.gap_topics import DECIDE_FREE_MEMORY
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.reported_faults import faults_of
-from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead, known_room, places_of, reserved_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead, known_room, places_of, reserved_bytes
+from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.core.problems import capitalized

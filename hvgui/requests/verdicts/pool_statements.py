@@ -12,8 +12,8 @@ from hvgui.cluster.records.storage_pool import DriveState, Health
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair, unallocated_bytes
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair, unallocated_bytes
+from hvgui.cluster.rules.storage.pool_health import (
     Loss,
     PoolOutage,
     drive_name,
@@ -23,7 +23,7 @@ from hvgui.cluster.rules.pool_health import (
     why_offline,
     why_unhealthy,
 )
-from hvgui.cluster.rules.thin_volumes import allocated_share, is_above_alert, is_full
+from hvgui.cluster.rules.storage.thin_volumes import allocated_share, is_above_alert, is_full
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_percent, format_seconds

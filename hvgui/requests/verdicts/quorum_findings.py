@@ -13,12 +13,12 @@ from hvgui.cluster.records.sources import Source
 from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
-from hvgui.cluster.rules.pool_health import PoolOutage, pool_quorum
 from hvgui.cluster.rules.quorum import (
     members,
     model_of,
     witness_lun,
 )
+from hvgui.cluster.rules.storage.pool_health import PoolOutage, pool_quorum
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.failover_rules.n_minus_1 import offline_then
 from hvgui.requests.findings.parts import CRITICAL, count_of, of_cluster

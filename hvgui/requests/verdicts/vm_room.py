@@ -32,7 +32,6 @@ from hvgui.cluster.results.verdict import (
     Failure,
     Reason,
 )
-from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.fault_domains import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.knowledge.facts import source_of, vms_by_source
 from hvgui.cluster.rules.knowledge.figures import (
@@ -42,8 +41,9 @@ from hvgui.cluster.rules.knowledge.figures import (
 )
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
 from hvgui.cluster.rules.knowledge.volume_facts import has_estimated_use
-from hvgui.cluster.rules.switches import NetworkOutages
-from hvgui.cluster.rules.volume_space import FULL
+from hvgui.cluster.rules.network.switches import NetworkOutages
+from hvgui.cluster.rules.storage import pool_capacity
+from hvgui.cluster.rules.storage.volume_space import FULL
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names

@@ -14,7 +14,7 @@ from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.fault_domains import fault_domains
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.checks.storage_checks import full_place

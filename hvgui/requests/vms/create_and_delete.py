@@ -27,15 +27,15 @@ from hvgui.cluster.rules.effects import (
     starting_new,
     writing_disks,
 )
-from hvgui.cluster.rules.file_users import disk_files
-from hvgui.cluster.rules.guests import has_drivers_in_kernel, is_linux, starts_with_uefi, system_of, usual_guest
-from hvgui.cluster.rules.new_files import clustered_folder, new_folder
-from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_name
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.vm_wording import vm_state_words
-from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.cluster.rules.workloads import WORKLOADS, Workload, by_the_clock, regions_of
+from hvgui.cluster.rules.network.switches import connected, joined_to_switch, switch_name
+from hvgui.cluster.rules.storage.file_users import disk_files
+from hvgui.cluster.rules.storage.new_files import clustered_folder, new_folder
+from hvgui.cluster.rules.storage.storage_access import others_with
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import has_drivers_in_kernel, is_linux, starts_with_uefi, system_of, usual_guest
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.workloads import WORKLOADS, Workload, by_the_clock, regions_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest

@@ -14,7 +14,7 @@ from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, StopAction
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.versions import GPU_PARTITION_VERSION, has_version
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import FreeVmRequest, NodeRequest
 from hvgui.requests.checks.host_rules import gpu_problems, older_version, shrinking_problems

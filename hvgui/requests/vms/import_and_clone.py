@@ -14,13 +14,13 @@ from hvgui.cluster.records.vm_settings import Clients
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
 from hvgui.cluster.rules.earlier_rules import makes_up_paths
 from hvgui.cluster.rules.effects import Effect, RequestAction, starting_new, writing_disks
-from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.rules.knowledge.sources import imported_original
-from hvgui.cluster.rules.new_files import at_known_root, new_folder, shared_place
+from hvgui.cluster.rules.storage.new_files import at_known_root, new_folder, shared_place
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.versions import exports_running_vms
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.vm_wording import vm_state_words
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import system_of
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names, unique_name
 from hvgui.cluster.values.units import one_line

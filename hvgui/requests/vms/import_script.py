@@ -24,9 +24,9 @@ from hvgui.cluster.records.vms import (
     VmState,
     has_sid,
 )
-from hvgui.cluster.rules.new_files import clustered_folder, new_folder
-from hvgui.cluster.rules.switches import switch_name
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.storage.new_files import clustered_folder, new_folder
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.import_checks import is_by_hand, why_hyper_v_cannot

@@ -21,8 +21,8 @@ from hvgui.cluster.rules.effects import (
     RequestAction,
     saving,
 )
-from hvgui.cluster.rules.storage_access import disk_access, needed_disks
-from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
+from hvgui.cluster.rules.storage.storage_access import disk_access, needed_disks
+from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.bases import JoinedRequest

@@ -20,7 +20,7 @@ from hvgui.cluster.rules.effects import (
 from hvgui.cluster.rules.knowledge.corrections import with_vm_size
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest

@@ -14,8 +14,8 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import is_space_unread, memory_file_place
+from hvgui.cluster.rules.storage.volume_space import is_space_unread, memory_file_place
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.requests.checks.memory_checks import is_resized_while_running
 from hvgui.requests.core.needs import STATES, JobBlindSpot, Needs
 

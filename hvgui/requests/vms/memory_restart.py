@@ -15,7 +15,7 @@ from hvgui.cluster.rules.effects import (
     starting,
 )
 from hvgui.cluster.rules.knowledge.corrections import resized
-from hvgui.cluster.rules.volume_space import memory_file_place, put_used_bytes
+from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest

@@ -27,9 +27,9 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage_access import disk_access
-from hvgui.cluster.rules.vm_wording import vm_state_words
-from hvgui.cluster.rules.volume_space import StoragePlace, room_limit
+from hvgui.cluster.rules.storage.storage_access import disk_access
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.space_checks import (

@@ -25,11 +25,11 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState, discs_to_eject, reserves_memory_file
 from hvgui.cluster.releases.profiles import capabilities, runs_version
 from hvgui.cluster.rules.effects import Effect, configuring
-from hvgui.cluster.rules.guests import has_drivers_in_kernel, system_of
 from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import PRODUCTION_CHECKPOINTS_VERSION, has_version, release_of, version_of
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.guests import has_drivers_in_kernel, system_of
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest

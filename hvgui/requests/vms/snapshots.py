@@ -33,12 +33,12 @@ from hvgui.cluster.rules.effects import (
     starting,
     writing_disks,
 )
-from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage_access import disk_access
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
-from hvgui.cluster.rules.volume_space import StoragePlace, known_room, place_size, places_of
+from hvgui.cluster.rules.storage.file_users import disk_files
+from hvgui.cluster.rules.storage.storage_access import disk_access
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, places_of
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_clock, format_compared_bytes
 from hvgui.requests.bases import FreeVmRequest

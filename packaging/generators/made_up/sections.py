@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from datetime import UTC, datetime, timedelta
 
-from hvgui.cluster.rules.new_files import MADE_UP_ROOT
+from hvgui.cluster.rules.storage.new_files import MADE_UP_ROOT
 from made_up.cluster import MIB, Disk, Host, Json, MadeUpCluster, Vm, Volume, guid_of
 from made_up.loads import host_share, vm_load
 

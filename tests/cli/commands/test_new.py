@@ -19,7 +19,7 @@ from hvgui.cluster.records.network import GIGABIT, NetworkRole
 from hvgui.cluster.records.storage_pool import Media, Resiliency
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,

@@ -25,7 +25,7 @@ from hvgui.cluster.records.quorum import (
 )
 from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.connectivity import crosses_subnets, distance_of
+from hvgui.cluster.rules.network.connectivity import crosses_subnets, distance_of
 from hvgui.cluster.rules.quorum import model_of, quorum_status, quorum_status_among
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import GIB

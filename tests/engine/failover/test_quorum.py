@@ -15,7 +15,7 @@ from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumS
 from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.connectivity import missed_heartbeats
+from hvgui.cluster.rules.network.connectivity import missed_heartbeats
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB

@@ -10,7 +10,7 @@ from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vm_settings import Clients, VideoStream
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.switches import every_switch, switch_name, switch_named
+from hvgui.cluster.rules.network.switches import every_switch, switch_name, switch_named
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.adapters import SetAdapter

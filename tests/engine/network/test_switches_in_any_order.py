@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.switches import every_switch, lacking_switches, switch_name, switch_named
+from hvgui.cluster.rules.network.switches import every_switch, lacking_switches, switch_name, switch_named
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.run import apply
 from hvgui.requests.core.request import Request

@@ -20,7 +20,7 @@ from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.pool_health import health
+from hvgui.cluster.rules.storage.pool_health import health
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hvgui.cluster.records.vm_settings import MemorySettings
-from hvgui.cluster.rules.dynamic_memory import (
+from hvgui.cluster.rules.vms.dynamic_memory import (
     MemoryStatus,
     available_buffer_percent,
     memory_status,

@@ -11,8 +11,8 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules import guests
 from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.rules.vms import guests
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.engine.metrics import metrics_sample, migration_progress

@@ -6,7 +6,7 @@ import pytest
 
 from hvgui import Lab, RefusedError
 from hvgui.cluster.records.storage_pool import Health
-from hvgui.cluster.rules.pool_health import health, repair_progress
+from hvgui.cluster.rules.storage.pool_health import health, repair_progress
 
 
 def lab_of(platform: str = "2025", nodes: int = 3) -> Lab:

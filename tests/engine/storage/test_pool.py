@@ -17,8 +17,8 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.pool_capacity import SPEEDS, usable_bytes
-from hvgui.cluster.rules.pool_health import health, repair_progress
+from hvgui.cluster.rules.storage.pool_capacity import SPEEDS, usable_bytes
+from hvgui.cluster.rules.storage.pool_health import health, repair_progress
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.metrics import metrics_sample

@@ -6,8 +6,8 @@ import pytest
 
 from hvgui import Lab
 from hvgui.cluster.records.storage_pool import Health
-from hvgui.cluster.rules.pool_capacity import data_shares, max_nodes
-from hvgui.cluster.rules.pool_health import health
+from hvgui.cluster.rules.storage.pool_capacity import data_shares, max_nodes
+from hvgui.cluster.rules.storage.pool_health import health
 from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Silent

@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.storage_access import Access, volume_access, volume_state
+from hvgui.cluster.rules.storage.storage_access import Access, volume_access, volume_state
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.storage.coordinators import COORDINATOR_MOVE_SECONDS

@@ -10,7 +10,7 @@ from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving.saved_world import restore, snapshot

@@ -11,7 +11,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.storage_access import Access, volume_access
+from hvgui.cluster.rules.storage.storage_access import Access, volume_access
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.core.problems import blockers

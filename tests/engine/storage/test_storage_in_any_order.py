@@ -13,7 +13,7 @@ from engine_world import Lab
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.run import apply

@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vm_settings import Guest, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, memory_status, pressure, why_it_stands
+from hvgui.cluster.rules.vms.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, memory_status, pressure, why_it_stands
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.engine import metrics

@@ -17,7 +17,7 @@ from hvgui.cluster.records.vm_settings import Guest, LoadCurve, Scheduling
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.results.metrics import MetricsSample
-from hvgui.cluster.rules.guests import EXTRA_SECONDS_AN_OPERATION, MAX_EMULATED_IOPS
+from hvgui.cluster.rules.vms.guests import EXTRA_SECONDS_AN_OPERATION, MAX_EMULATED_IOPS
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.engine import metrics

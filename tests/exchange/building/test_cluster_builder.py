@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.cluster_builder import ClusterBuilder

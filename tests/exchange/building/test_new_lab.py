@@ -19,7 +19,7 @@ from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies
 from hvgui.cluster.rules.fault_domains import storage_site
-from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.lab_plan import ARTICLE, LARGER, LabPlan, NetworkPlan, PlanPart, VmGroup, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster, layout_of, plan_problems

@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import seen_with_compatibility
 from hvgui.cluster.releases.profiles import PROFILES, profile_named
 from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies
-from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run

@@ -21,8 +21,8 @@ from hvgui.cluster.records.snapshots import CheckpointPurpose
 from hvgui.cluster.records.storage import Controller, FileSystem
 from hvgui.cluster.records.storage_pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, IntegrationService
-from hvgui.cluster.rules.node_drives import system_drive_faults
 from hvgui.cluster.rules.reported_faults import vms_with
+from hvgui.cluster.rules.storage.node_drives import system_drive_faults
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory

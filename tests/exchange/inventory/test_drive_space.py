@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from hvgui.cluster.records.storage import FileSystem, NodeDrive
-from hvgui.cluster.rules.volume_space import known_room, place_size
+from hvgui.cluster.rules.storage.volume_space import known_room, place_size
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_storage

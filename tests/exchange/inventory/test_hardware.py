@@ -15,8 +15,8 @@ from hvgui.cluster.records.nodes import NumaNode
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.comparing.change_words import change_words

@@ -13,7 +13,7 @@ import pytest
 from hvgui.cluster.records.past_nights import NOT_COLLECTED, NightStep, PastNight
 from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.patch_times import install_time
+from hvgui.cluster.rules.measurements.patch_times import install_time
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from logged_nights import CAU, CLUSTER, DAY, KERNEL, NIGHT, UPDATES, Logs

@@ -15,8 +15,8 @@ from engine_world import NODE1, NODE2, Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import DriveState, Health, Media, Repair, RepairSpeed, Resiliency
-from hvgui.cluster.rules.pool_capacity import capacity
-from hvgui.cluster.rules.pool_health import health, offline_without
+from hvgui.cluster.rules.storage.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_health import health, offline_without
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory

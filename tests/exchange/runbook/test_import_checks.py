@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.imports.found_vms import SourceFormat
 from hvgui.exchange.runbook.steps import step_of

@@ -17,7 +17,7 @@ from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules import new_files
+from hvgui.cluster.rules.storage import new_files
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.imports.found_vms import ImportRefusedError

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vm_settings import AutomaticActions, StopAction
-from hvgui.cluster.rules.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
+from hvgui.cluster.rules.storage.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.runbook.library import definitions_for
 from hvgui.exchange.runbook.plan import code_of

@@ -13,8 +13,8 @@ from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.pool_capacity import capacity
-from hvgui.cluster.rules.pool_health import Loss, outlook
+from hvgui.cluster.rules.storage.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_health import Loss, outlook
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import build_sized_lab

@@ -25,7 +25,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.release_change import on_release
-from hvgui.cluster.rules.volume_space import growth_ahead
+from hvgui.cluster.rules.storage.volume_space import growth_ahead
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands import availability

@@ -5,7 +5,7 @@ from __future__ import annotations
 from barely_read import GB, barely_read, barely_read_record
 from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.gui.features.storage.disks.slot_cards import CardKind, gathered, slot_cards
 from hvgui.gui.features.storage.move_storage.job import moved_bytes

@@ -14,7 +14,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import LONG_BLACKOUT_SECONDS
 from hvgui.cluster.rules.blackout import harm_of_moves
-from hvgui.cluster.rules.time_ranges import MIGRATION_FACTOR
+from hvgui.cluster.rules.measurements.time_ranges import MIGRATION_FACTOR
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.new_world import new_world
 from hvgui.gui.jobs.phase import JobPhase

@@ -9,7 +9,7 @@ from barely_read import barely_read, barely_read_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind
-from hvgui.cluster.rules.volume_space import PlaceSize, SpaceLedger, StoragePlace
+from hvgui.cluster.rules.storage.volume_space import PlaceSize, SpaceLedger, StoragePlace
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world

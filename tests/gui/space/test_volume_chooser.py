@@ -7,7 +7,7 @@ from PySide6.QtCore import Qt
 
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.space.volume_chooser import VolumeChooser
 from hvgui.requests.checks.volume_choice import better_option, volume_options

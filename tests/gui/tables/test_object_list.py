@@ -20,7 +20,7 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.details.list_counts import counts_text
 from hvgui.gui.details.object_tabs import PAGES

@@ -18,7 +18,7 @@ from hvgui.cluster.records.storage_pool import PoolVolume, Resiliency, StoragePo
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.rules.fault_domains import FaultDomain
-from hvgui.cluster.rules.pool_capacity import node_drives
+from hvgui.cluster.rules.storage.pool_capacity import node_drives
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.object_tabs import PAGES

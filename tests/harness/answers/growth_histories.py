@@ -11,7 +11,7 @@ from random import Random
 from typing import NamedTuple
 
 from hvgui.cluster.results.capacity import CapacityResource, Runway
-from hvgui.cluster.rules.trend import trend_of
+from hvgui.cluster.rules.measurements.trend import trend_of
 
 _LEVEL, _LAST_DAY, _MONTH_DAYS = 1000.0, 3000, 30
 _Span = tuple[float, float]
@@ -37,7 +37,7 @@ class Parameters(NamedTuple):
 TUNING = Parameters(
     (60, 120, 240, 390), (0.1, 0.6), (0, 0.008), (0, 0.015), (60, 600), (20, 75), (0.05, 0.25), (4, 40), (0.004, 0.04)
 )
-"""The limits in `hvgui.cluster.rules.trend` were chosen on these, with the seeds below 1,000."""
+"""The limits in `hvgui.cluster.rules.measurements.trend` were chosen on these, with the seeds below 1,000."""
 FRESH = Parameters(
     (90, 180, 300, 365), (0.05, 0.9), (0, 0.012), (0, 0.01), (30, 800), (10, 100), (0.03, 0.4), (3, 60), (0.003, 0.06)
 )

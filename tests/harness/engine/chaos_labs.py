@@ -25,13 +25,13 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine, VmState, memory_files
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules import connectivity
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
-from hvgui.cluster.rules.pool_capacity import node_drives, why_not_on
-from hvgui.cluster.rules.pool_health import health, repair_progress
+from hvgui.cluster.rules.network import connectivity
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.rules.storage_access import is_unmonitored
+from hvgui.cluster.rules.storage.pool_capacity import node_drives, why_not_on
+from hvgui.cluster.rules.storage.pool_health import health, repair_progress
+from hvgui.cluster.rules.storage.storage_access import is_unmonitored
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.run import advance_to, apply

@@ -18,8 +18,8 @@ from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.effects import RequestAction, maintaining
 from hvgui.cluster.rules.knowledge.gaps import doubts
-from hvgui.cluster.rules.pool_health import Loss, outlook
 from hvgui.cluster.rules.quorum import with_assigned_votes
+from hvgui.cluster.rules.storage.pool_health import Loss, outlook
 from hvgui.exchange.inventory.format.properties import properties
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.incidents.imported_logs import with_logged_faults

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from hvgui import Lab
-from hvgui.cluster.rules.volume_space import StoragePlace, known_room
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
 from hvgui.cluster.values.units import GIB
 from measured_inventories import inventory, vm
 

@@ -28,10 +28,10 @@ from hvgui.cluster.records.vm_settings import (
     start_order_of,
 )
 from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
-from hvgui.cluster.rules.protection import unreplicated_disks
+from hvgui.cluster.rules.network.switches import possible_switches, switch_name
 from hvgui.cluster.rules.quorum import model_of, witness_lun
-from hvgui.cluster.rules.switches import possible_switches, switch_name
-from hvgui.cluster.rules.vm_hardware import dvd_slots_of
+from hvgui.cluster.rules.vms.protection import unreplicated_disks
+from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.sections.storage_pool import pool_sections
 from hvgui.requests.failover.failover_policy import MOVE_TYPES

@@ -24,7 +24,7 @@ from shiboken6 import isValid
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.fault_domains import places
-from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.network.switches import every_switch
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.commands.availability import verdict
 from hvgui.gui.commands.command import Command

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_readings import Readings, daily_series
 from hvgui.cluster.results.capacity import CapacityResource, growth_factor
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.trend import trend_of
+from hvgui.cluster.rules.measurements.trend import trend_of
 from hvgui.cluster.values.calendar import MONTH_DAYS
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.capacity.report import MORE_HISTORY, capacity_report

@@ -17,7 +17,7 @@ from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, CapacityResource, SpareFor
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
-from hvgui.cluster.rules.trend import trend_of
+from hvgui.cluster.rules.measurements.trend import trend_of
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.reports.capacity_report import capacity_html

@@ -17,7 +17,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.capacity import CapacityQuestion, LimitedBy, NewVmSize, SpareFor
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.licenses import core_licenses, licensed_cores
-from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.lab.capacity.report import capacity_report

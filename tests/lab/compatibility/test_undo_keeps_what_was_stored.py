@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from driven_lab import driven
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.rules.file_users import disk_files
+from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.lab.file import schema
 from hvgui.lab.file.reading import read_lab
 from hvgui.lab.file.recalculation import world_at

@@ -9,7 +9,7 @@ import pytest
 from barely_read import barely_read_record
 from hvgui import Lab
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.time_ranges import range_of_moves
+from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run

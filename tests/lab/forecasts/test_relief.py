@@ -9,7 +9,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB, MIB, TIB, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world

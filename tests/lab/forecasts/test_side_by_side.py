@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui.cluster.results.what_if import SideQuestion, SideSubject
-from hvgui.cluster.rules.switches import switch_table
+from hvgui.cluster.rules.network.switches import switch_table
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB, NANOSECONDS
 from hvgui.engine import run

@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.severity import HealthSeverity
-from hvgui.cluster.rules.storage_access import storage_networks
+from hvgui.cluster.rules.storage.storage_access import storage_networks
 from hvgui.cluster.rules.versions import releases_title
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.engine.new_world import new_world

@@ -12,7 +12,7 @@ from hvgui import Lab
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
-from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
+from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.gui.details.failure_forecast import node_forecast_of
 from hvgui.gui.features.health.what_if.answer import case_brief

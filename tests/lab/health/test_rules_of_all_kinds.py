@@ -18,7 +18,7 @@ from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS, check_of, severity_of_fault
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
-from hvgui.cluster.rules.switches import switch_named
+from hvgui.cluster.rules.network.switches import switch_named
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.exchange.inventory.format.properties import properties
 from hvgui.lab.health.check import findings_of, validate

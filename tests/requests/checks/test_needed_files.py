@@ -9,7 +9,7 @@ import pytest
 
 from collector_runs import needs_powershell, run
 from hvgui import Lab
-from hvgui.cluster.rules.file_users import comparable_path, other_users
+from hvgui.cluster.rules.storage.file_users import comparable_path, other_users
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.shipped import shipped_file
 from hvgui.simulation import RefusedError

@@ -15,7 +15,7 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.switches import free_macs, macs_left
+from hvgui.cluster.rules.network.switches import free_macs, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.balancing.host_rating import HostRatings

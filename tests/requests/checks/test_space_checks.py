@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind
-from hvgui.cluster.rules.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
-from hvgui.cluster.rules.volume_space import StoragePlace, put_used_bytes
+from hvgui.cluster.rules.storage.node_drives import SYSTEM_DRIVE_RESERVE_BYTES
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, put_used_bytes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run

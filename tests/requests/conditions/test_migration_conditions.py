@@ -12,8 +12,8 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
+from hvgui.cluster.rules.network.switches import switch_kind_on
 from hvgui.cluster.rules.numa import numa_gap
-from hvgui.cluster.rules.switches import switch_kind_on
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.requests.balancing.host_rating import rate_targets

@@ -29,7 +29,7 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
-from hvgui.cluster.rules.pool_health import follow_pool
+from hvgui.cluster.rules.storage.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.failover_rules import n_minus_1
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity

@@ -46,8 +46,8 @@ from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Aspect, Assessment, Statement
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.pool_capacity import capacity
-from hvgui.cluster.rules.pool_health import follow_pool
+from hvgui.cluster.rules.storage.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_health import follow_pool
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.verdicts import assessment, failures
 from hvgui.requests.verdicts.assessment import assess, worsened

@@ -11,7 +11,7 @@ from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.guests import guest_disks, is_linux
+from hvgui.cluster.rules.vms.guests import guest_disks, is_linux
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.opens import built

@@ -19,7 +19,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.storage_pool import DriveState, RepairSpeed, Resiliency
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.availability import verdict

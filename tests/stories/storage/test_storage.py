@@ -15,8 +15,8 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, Slot, VolumeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.guests import guest_disks
-from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.rules.storage.storage_access import volume_state
+from hvgui.cluster.rules.vms.guests import guest_disks
 from hvgui.cluster.values.ids import LunId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB, format_seconds
 from hvgui.gui.features.migration.storage_comparison import StorageComparison

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from barely_read import barely_read, barely_read_record
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS, TIB, format_bytes
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase

@@ -20,7 +20,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, identity_of, sid_of
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.rules.vm_lookup import vm_label
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.export.plan import plan_export

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from hvgui.cluster.rules.guests import guest_disks
+from hvgui.cluster.rules.vms.guests import guest_disks
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.jobs.dialog import JobDialog

@@ -24,8 +24,8 @@ from hvgui.cluster.rules.health.check import (
     is_vm_running,
     logged_lines,
 )
+from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.rules.reported_faults import faults_of
-from hvgui.cluster.rules.switches import switch_name, switch_named
 from hvgui.cluster.values.windows_errors import error_sentence
 
 

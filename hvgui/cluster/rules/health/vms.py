@@ -16,7 +16,7 @@ from hvgui.cluster.rules.health.check import (
     is_vm_running,
     logged_lines,
 )
-from hvgui.cluster.rules.vm_hardware import is_stuck, reachable_bytes
+from hvgui.cluster.rules.vms.vm_hardware import is_stuck, reachable_bytes
 from hvgui.cluster.values.units import format_bytes
 
 

@@ -15,10 +15,10 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vm_settings import GuestMemory, Load, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.copy_speeds import MAX_COPIES, speeds_without_odx
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.knowledge.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve, origin_of, sources_with
+from hvgui.cluster.rules.measurements.copy_speeds import MAX_COPIES, speeds_without_odx
 from hvgui.cluster.values.ids import SanId
 
 _BANDWIDTH_PER_COPY_SPEED = 4.0

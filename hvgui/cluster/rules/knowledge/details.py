@@ -18,7 +18,7 @@ from hvgui.cluster.rules.knowledge.earlier_records import may_have_assumed_size
 from hvgui.cluster.rules.knowledge.gap_index import open_gap_of, possible_gaps, topic_source
 from hvgui.cluster.rules.knowledge.last_known import is_cluster_silent
 from hvgui.cluster.rules.knowledge.sources import imported_origin_and_value, origin_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 
 _NAMES_ITS_VOLUMES = 10
 """The functional level of Windows Server 2019. Earlier releases mount a new volume of the pool as Volume1, 2, ..."""

@@ -34,7 +34,7 @@ from hvgui.cluster.rules.knowledge.sources import (
     unchanged_vms,
 )
 from hvgui.cluster.rules.knowledge.unread_settings import TOPIC_OF_SETTING, setting_source
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 
 Fact = Topic | Input | OptionalSetting | RecordFact

@@ -12,9 +12,9 @@ from hvgui.cluster.records.gaps import BadState, FactGap, GapCause, ReportedFaul
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, is_harmless, is_looked_for, still_applies
-from hvgui.cluster.rules.own_shares import is_share_inside, node_with_share
-from hvgui.cluster.rules.protection import MAX_CHAIN_LINKS, chain_links
 from hvgui.cluster.rules.reported_faults import faults_of
+from hvgui.cluster.rules.storage.own_shares import is_share_inside, node_with_share
+from hvgui.cluster.rules.vms.protection import MAX_CHAIN_LINKS, chain_links
 from hvgui.cluster.values.ids import NodeId, VmId
 
 SHARE_INSIDE = BadState.SHARE_INSIDE.finding_kind

@@ -17,7 +17,7 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Lun, San, VirtualDisk, Volume
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes
 from hvgui.cluster.rules.knowledge.facts import fact_name, gap_of, source_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names

@@ -24,7 +24,7 @@ from hvgui.cluster.rules.knowledge.gap_topics import (
 )
 from hvgui.cluster.rules.knowledge.gaps import DERIVED_TOPICS, derived_gaps, open_part, recorded_gaps
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab, origin_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 
 _SOURCE_OF_CAUSE = {

@@ -36,9 +36,9 @@ from hvgui.cluster.rules.knowledge.earlier_gaps import earlier_gaps, has_noted_q
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS, SHARE_INSIDE, node_fault_doubts, vm_fault_doubts
 from hvgui.cluster.rules.knowledge.gap_topics import DECIDE_STARTS, TOPICS, About
 from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, has_input, is_tried, origin_of
-from hvgui.cluster.rules.node_drives import with_present_drives
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
+from hvgui.cluster.rules.storage.node_drives import with_present_drives
 from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names

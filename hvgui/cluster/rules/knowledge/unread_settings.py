@@ -18,7 +18,7 @@ from hvgui.cluster.records.vm_settings import Scheduling, StartAction, StopActio
 from hvgui.cluster.records.vms import Failback, Priority, VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.knowledge.gap_index import open_gap_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 
 TOPIC_OF_SETTING = {
     OptionalSetting.GPUS: Topic.NODE_DEVICES,

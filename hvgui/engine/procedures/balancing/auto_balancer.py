@@ -23,7 +23,7 @@ from hvgui.cluster.records.balancing import (
 )
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.rules.connectivity import taking_vms
+from hvgui.cluster.rules.network.connectivity import taking_vms
 from hvgui.engine.balancing.population import population, scales
 from hvgui.engine.balancing.relief import MEASURES_WATCHED, ReliefFinder
 from hvgui.engine.balancing.score import Loads

@@ -48,7 +48,7 @@ from hvgui.cluster.rules.live_migration import (
     cores_to_compress,
     uncompressed,
 )
-from hvgui.cluster.rules.switchless import direct_networks, seconds_to_find
+from hvgui.cluster.rules.network.switchless import direct_networks, seconds_to_find
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
 from hvgui.cluster.values.units import PAGE_BYTES, format_bytes, format_seconds, in_seconds, nanoseconds
 from hvgui.engine.physics import dirty_pages, precopy

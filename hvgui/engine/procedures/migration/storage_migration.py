@@ -30,9 +30,9 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
-from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
-from hvgui.cluster.rules.storage_access import path_bytes_per_second
-from hvgui.cluster.rules.timed_jobs import route_of
+from hvgui.cluster.rules.measurements.timed_jobs import route_of
+from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, copying_offload
+from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.engine.cluster_service import storage_site_timer

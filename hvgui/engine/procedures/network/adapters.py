@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import NetworkAdapter
-from hvgui.cluster.rules.switches import connected, free_macs, switch_name
+from hvgui.cluster.rules.network.switches import connected, free_macs, switch_name
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_switches

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.records.events import EventDetails, Level
 from hvgui.cluster.records.network import Link, Network
-from hvgui.cluster.rules.switches import lost_networks
+from hvgui.cluster.rules.network.switches import lost_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.engine.state.agenda import handles

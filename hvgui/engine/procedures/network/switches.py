@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import connected, every_switch, switch_name, switch_named
+from hvgui.cluster.rules.network.switches import connected, every_switch, switch_name, switch_named
 from hvgui.cluster.values.names import plural
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles

@@ -21,7 +21,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState, ServiceState
 from hvgui.cluster.records.vm_settings import StartAction
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.network import connectivity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.engine.cluster_service import lost_vms

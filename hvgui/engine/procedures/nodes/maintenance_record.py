@@ -16,7 +16,7 @@ from hvgui.cluster.records.settings import (
     PlanStep,
     StepTime,
 )
-from hvgui.cluster.rules.pool_health import why_offline
+from hvgui.cluster.rules.storage.pool_health import why_offline
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.pool_checks import volume_names
 

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import NodeState, ServiceState
-from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.network import connectivity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.cluster_service import heartbeats, joining, lost_vms, membership, offline_vms, votes
 from hvgui.engine.procedures.nodes.pause_and_drain import drain

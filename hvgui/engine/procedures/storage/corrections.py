@@ -12,9 +12,9 @@ from hvgui.cluster.rules.knowledge.corrections import with_copy_speeds
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import note_correction, note_entered
 from hvgui.cluster.rules.knowledge.volume_facts import note_entered_use
-from hvgui.cluster.rules.node_drives import drive_title
-from hvgui.cluster.rules.storage_access import path_bytes_per_second
-from hvgui.cluster.rules.timed_jobs import san_with_job
+from hvgui.cluster.rules.measurements.timed_jobs import san_with_job
+from hvgui.cluster.rules.storage.node_drives import drive_title
+from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_san, about_volumes

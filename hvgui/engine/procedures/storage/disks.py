@@ -24,14 +24,14 @@ from msgspec.structs import asdict, replace
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, Slot, VirtualDisk, metadata_bytes
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules import guests
-from hvgui.cluster.rules.file_users import protection_without, real_path
-from hvgui.cluster.rules.new_files import new_folder, unread_file
-from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, zeroing_offload
-from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.rules.time_ranges import WorkKind
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace, put_used_bytes
+from hvgui.cluster.rules.measurements.time_ranges import WorkKind
+from hvgui.cluster.rules.storage.file_users import protection_without, real_path
+from hvgui.cluster.rules.storage.new_files import new_folder, unread_file
+from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, zeroing_offload
+from hvgui.cluster.rules.storage.storage_access import others_with
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, put_used_bytes
+from hvgui.cluster.rules.vms import guests
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import MIB

@@ -15,8 +15,8 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.offloading import Offload, zeroing_offload
-from hvgui.cluster.rules.time_ranges import WorkKind
+from hvgui.cluster.rules.measurements.time_ranges import WorkKind
+from hvgui.cluster.rules.storage.offloading import Offload, zeroing_offload
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register

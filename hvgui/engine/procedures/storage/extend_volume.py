@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
-from hvgui.cluster.rules.guests import with_known_disks
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import note_new_assumption
+from hvgui.cluster.rules.vms.guests import with_known_disks
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles

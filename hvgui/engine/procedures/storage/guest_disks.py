@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskContents, DiskKind, Partition, Slot, VirtualDisk, metadata_bytes
-from hvgui.cluster.rules import guests
-from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.storage.storage_access import others_with
+from hvgui.cluster.rules.vms import guests
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage_pool import Drive, DriveState
-from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_drives, about_pool

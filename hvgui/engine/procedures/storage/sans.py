@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import StoragePath
-from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS, path_bytes_per_second
+from hvgui.cluster.rules.storage.storage_access import USUAL_LATENCY_SECONDS, path_bytes_per_second
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.engine.state.agenda import handles

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import DetachedDisk, Lun, LunUse, Volume, VolumeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.new_files import new_root
-from hvgui.cluster.rules.storage_access import is_working, reaches_lun
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.new_files import new_root
+from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.engine.procedures.vms import lifecycle

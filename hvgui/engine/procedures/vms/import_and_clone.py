@@ -21,10 +21,10 @@ from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, Storag
 from hvgui.cluster.records.tasks import ImportOrigin, Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, computer_name_of, identity_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
-from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
-from hvgui.cluster.rules.storage_access import others_with
-from hvgui.cluster.rules.switches import free_macs
-from hvgui.cluster.rules.timed_jobs import route_of
+from hvgui.cluster.rules.measurements.timed_jobs import route_of
+from hvgui.cluster.rules.network.switches import free_macs
+from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, copying_offload
+from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
 from hvgui.cluster.values.units import one_line
 from hvgui.engine.procedures.vms import lifecycle

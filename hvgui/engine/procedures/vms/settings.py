@@ -12,7 +12,7 @@ from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
 from hvgui.cluster.records.vms import computer_name_of, discs_to_eject, with_discs
 from hvgui.cluster.rules.knowledge.earlier_gaps import with_coded_doubt
-from hvgui.cluster.rules.vm_hardware import dvd_slots_of
+from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.vms.settings import (

@@ -44,8 +44,8 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.knowledge.corrections import with_demand
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, merging_offload
-from hvgui.cluster.rules.storage_access import Access, disk_access
+from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, merging_offload
+from hvgui.cluster.rules.storage.storage_access import Access, disk_access
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine, VmState
-from hvgui.cluster.rules.storage_access import needed_disks
+from hvgui.cluster.rules.storage.storage_access import needed_disks
 from hvgui.cluster.values.ids import NetworkId, NodeId, VolumeId
 from hvgui.requests.checks.memory_files import first_without_room
 from hvgui.requests.checks.read_faults import unknown_cause

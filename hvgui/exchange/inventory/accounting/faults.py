@@ -12,8 +12,8 @@ from hvgui.cluster.records.storage_pool import DriveState, Health, lun_name_of
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.health.catalogue import severity_of_fault
 from hvgui.cluster.rules.health.pool import UNUSABLE_STATES
-from hvgui.cluster.rules.pool_health import health
-from hvgui.cluster.rules.storage_access import is_on_offline_volume
+from hvgui.cluster.rules.storage.pool_health import health
+from hvgui.cluster.rules.storage.storage_access import is_on_offline_volume
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.accounting.node_faults import node_faults
 from hvgui.exchange.inventory.accounting.parts import ImportedParts

@@ -32,11 +32,11 @@ from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.gap_topics import NEED_A_CLUSTER, TOLD_BY_CLUSTER, TOPICS, About
 from hvgui.cluster.rules.knowledge.sources import Subject, origin_of
-from hvgui.cluster.rules.node_drives import system_drive_of
+from hvgui.cluster.rules.network.switches import uncommon_switches
 from hvgui.cluster.rules.numa import exceeds_numa_memory, exceeds_numa_processors
 from hvgui.cluster.rules.quorum import is_pair_without_witness
-from hvgui.cluster.rules.storage_access import luns_outside_pool
-from hvgui.cluster.rules.switches import uncommon_switches
+from hvgui.cluster.rules.storage.node_drives import system_drive_of
+from hvgui.cluster.rules.storage.storage_access import luns_outside_pool
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.exchange.findings import Findings, Uncertainty
 from hvgui.exchange.inventory.accounting.absences import Absences, is_given, is_in_release

@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.rules.switches import switch_named, vms_on_switch
+from hvgui.cluster.rules.network.switches import switch_named, vms_on_switch
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS, TRANSPORTS

@@ -10,9 +10,9 @@ from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.storage import FileSystem, VolumeState
 from hvgui.cluster.records.storage_pool import DriveState, Health
 from hvgui.cluster.rules.fault_domains import places
-from hvgui.cluster.rules.pool_capacity import has_room_for_repair
-from hvgui.cluster.rules.pool_health import health
-from hvgui.cluster.rules.storage_access import luns_outside_pool
+from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import health
+from hvgui.cluster.rules.storage.storage_access import luns_outside_pool
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.sections.san_paths import paths_by_lun, volume_accesses

@@ -11,7 +11,7 @@ from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.vm_settings import ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.own_shares import is_share_inside, server_of
+from hvgui.cluster.rules.storage.own_shares import is_share_inside, server_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.enumerations import SWITCH_KINDS

@@ -14,7 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, ReportedFault, Topic
 from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.knowledge.gaps import open_faults, open_gaps
-from hvgui.cluster.rules.node_drives import system_drive_faults
+from hvgui.cluster.rules.storage.node_drives import system_drive_faults
 from hvgui.exchange.inventory.format.powershell_json import Value
 
 _DERIVED = (*FAULT_TOPICS, Topic.NUMA)

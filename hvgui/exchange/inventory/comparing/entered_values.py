@@ -31,7 +31,7 @@ from hvgui.cluster.rules.knowledge.sources import (
     subject_of,
     subjects_with,
 )
-from hvgui.cluster.rules.timed_jobs import with_timed_jobs
+from hvgui.cluster.rules.measurements.timed_jobs import with_timed_jobs
 
 _CURVES = {
     Input.CPU_LOAD: "cpu",

@@ -23,9 +23,9 @@ from hvgui.cluster.records.storage_pool import Drive
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import Subject, inputs_of, origin_of
-from hvgui.cluster.rules.pool_health import health
+from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.rules.quorum import model_of
-from hvgui.cluster.rules.switches import switch_name, switch_named
+from hvgui.cluster.rules.storage.pool_health import health
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.comparing.setting_facts import (
     CLUSTER_SETTINGS,

@@ -19,7 +19,7 @@ from hvgui.cluster.labels import Labeled, label
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import LunUse, StoragePath
 from hvgui.cluster.records.storage_pool import StoragePool
-from hvgui.cluster.rules.node_drives import drive_title
+from hvgui.cluster.rules.storage.node_drives import drive_title
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_clock, format_rate, format_seconds, one_line

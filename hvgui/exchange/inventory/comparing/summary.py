@@ -33,7 +33,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
     vms_with_stand_in,
 )
-from hvgui.cluster.rules.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.findings import Finding

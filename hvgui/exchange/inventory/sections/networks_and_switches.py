@@ -18,7 +18,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.knowledge.sources import READ, subject_of
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
-from hvgui.cluster.rules.switches import default_switch
+from hvgui.cluster.rules.network.switches import default_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.findings import Findings

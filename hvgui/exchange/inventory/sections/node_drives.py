@@ -14,7 +14,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import FileSystem, NodeDrive
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.node_drives import as_root, drives_of, system_drive_of
+from hvgui.cluster.rules.storage.node_drives import as_root, drives_of, system_drive_of
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value
 from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, short_name

@@ -21,7 +21,7 @@ from hvgui.cluster.records.protection import (
 from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.file_users import disk_files, real_path
+from hvgui.cluster.rules.storage.file_users import disk_files, real_path
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.inventory.format.enumerations import (
     BACKING_UP,

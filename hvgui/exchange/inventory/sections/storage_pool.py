@@ -34,9 +34,9 @@ from hvgui.cluster.records.storage_pool import (
     StoragePool,
     lun_name_of,
 )
-from hvgui.cluster.rules import pool_capacity
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
-from hvgui.cluster.rules.pool_health import health, pool_volume_name, present_outage, why_offline
+from hvgui.cluster.rules.storage import pool_capacity
+from hvgui.cluster.rules.storage.pool_health import health, pool_volume_name, present_outage, why_offline
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.exchange.findings import Findings

@@ -34,9 +34,9 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import Priority, ReadFault, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.rules.dynamic_memory import target_bytes
 from hvgui.cluster.rules.knowledge.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
+from hvgui.cluster.rules.vms.dynamic_memory import target_bytes
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.building.cluster_builder import Platform

@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import WatchedResource
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.guests import MAX_EMULATED_IOPS, MAX_EMULATED_NETWORK_BYTES_PER_SECOND
+from hvgui.cluster.rules.vms.guests import MAX_EMULATED_IOPS, MAX_EMULATED_NETWORK_BYTES_PER_SECOND
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.vms.memory_and_processors import SetLoad
 

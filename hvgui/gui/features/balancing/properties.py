@@ -12,8 +12,8 @@ from hvgui.cluster.records.balancing import (
     saved_node_seconds,
 )
 from hvgui.cluster.results.time_range import duration_text
+from hvgui.cluster.rules.measurements.time_ranges import planned_range
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.time_ranges import planned_range
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.cluster_view import ClusterView

@@ -20,8 +20,8 @@ from hvgui.cluster.results.failure_preview import FailurePreview
 from hvgui.cluster.results.harm import NO_HARM, Harm, harm_of_outages
 from hvgui.cluster.results.incident import IncidentAccount, StateSpan, VmOutage
 from hvgui.cluster.results.incident_text import incident_title
-from hvgui.cluster.rules.pool_health import RepairProgress, present_outage, repair_progress, unprotected_bytes
 from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.rules.storage.pool_health import RepairProgress, present_outage, repair_progress, unprotected_bytes
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.exchange.reports.incident_chart import is_growing

@@ -14,7 +14,7 @@ from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, Level,
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.cluster.rules.fault_domains import FaultDomain
-from hvgui.cluster.rules.vm_lookup import namesakes_in
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, exists, is_branch, node_ref, place_ref, vm_ref

@@ -16,7 +16,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.pool_health import RepairProgress, rebalance_progress, repair_progress
+from hvgui.cluster.rules.storage.pool_health import RepairProgress, rebalance_progress, repair_progress
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds

@@ -22,7 +22,7 @@ from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_bytes, format_seconds

@@ -14,7 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_migrations import MIN_TO_CALIBRATE, PastMigration
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.calibration import accuracy_line, why_uncalibrated
+from hvgui.cluster.rules.measurements.calibration import accuracy_line, why_uncalibrated
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds

@@ -10,11 +10,11 @@ from hvgui.cluster.records.network import SLOW_LINK, Link
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.connectivity import can_communicate, is_alive
 from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
 )
-from hvgui.cluster.rules.switches import ports
+from hvgui.cluster.rules.network.connectivity import can_communicate, is_alive
+from hvgui.cluster.rules.network.switches import ports
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_link_speed, format_rate

@@ -11,7 +11,7 @@ from hvgui.cluster.records.network import MachineRole
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.switches import SwitchRow, switch_table
+from hvgui.cluster.rules.network.switches import SwitchRow, switch_table
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.cards.painted_chart import PaintedChart

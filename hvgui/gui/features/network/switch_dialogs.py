@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import every_switch, switch_name, switch_named
+from hvgui.cluster.rules.network.switches import every_switch, switch_name, switch_named
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.names import unique_name
 from hvgui.gui.commands.context import CommandContext

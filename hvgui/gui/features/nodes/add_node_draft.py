@@ -13,8 +13,8 @@ from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage_pool import MAX_POOL_NODES
 from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME
-from hvgui.cluster.rules.pool_capacity import drives_of_new_node
 from hvgui.cluster.rules.quorum import members, model_of
+from hvgui.cluster.rules.storage.pool_capacity import drives_of_new_node
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
 from hvgui.gui.model.objects import Kind, san_ref

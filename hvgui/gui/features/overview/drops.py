@@ -14,8 +14,8 @@ from hvgui.cluster.results.brief import Brief, Remark, as_sentence, extended
 from hvgui.cluster.results.harm_answer import at_most_amber, clients_brief, remarks_on_job
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.time_range import blackout_text, duration_text
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace, room_limit
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.gui.cards.picture import DropOffer

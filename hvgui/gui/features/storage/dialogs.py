@@ -11,7 +11,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
     with_mark,
 )
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import SanId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import unique_name

@@ -17,9 +17,9 @@ from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.past_use import PastUse, past_use_of
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace, place_size, rating_of_share
+from hvgui.cluster.rules.measurements.past_use import PastUse, past_use_of
+from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace, place_size, rating_of_share
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_percent

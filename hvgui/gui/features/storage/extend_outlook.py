@@ -8,8 +8,8 @@ from typing import Any
 import numpy as np
 
 from hvgui.cluster.results.use_trend import UseTrend
-from hvgui.cluster.rules.past_use import PastUse
-from hvgui.cluster.rules.volume_space import PlaceSize, SpaceUse
+from hvgui.cluster.rules.measurements.past_use import PastUse
+from hvgui.cluster.rules.storage.volume_space import PlaceSize, SpaceUse
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole

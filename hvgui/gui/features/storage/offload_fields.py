@@ -6,7 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import FileSystem, San, Volume
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.offloading import file_system_of, why_no_odx, why_no_refs
+from hvgui.cluster.rules.storage.offloading import file_system_of, why_no_odx, why_no_refs
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, choice
 from hvgui.gui.widgets.guess_line import ABOUT_ODX

@@ -12,10 +12,10 @@ from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
 )
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
-from hvgui.cluster.rules.pool_health import health, repair_progress, why_offline, why_unhealthy
-from hvgui.cluster.rules.storage_access import Access, redirection_network, volume_access
-from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
-from hvgui.cluster.rules.volume_space import StoragePlace, growth_ahead
+from hvgui.cluster.rules.storage.pool_health import health, repair_progress, why_offline, why_unhealthy
+from hvgui.cluster.rules.storage.storage_access import Access, redirection_network, volume_access
+from hvgui.cluster.rules.storage.thin_volumes import is_limited_by_pool, room_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.features.storage.offload_fields import file_system_text, odx_text

@@ -7,17 +7,17 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.processors import Processor
-from hvgui.cluster.rules.guests import (
+from hvgui.cluster.rules.knowledge.figures import (
+    with_mark,
+)
+from hvgui.cluster.rules.versions import compatible_features
+from hvgui.cluster.rules.vms.guests import (
     MAX_EMULATED_IOPS,
     MAX_EMULATED_NETWORK_BYTES_PER_SECOND,
     TAKEN_AWAY,
     emulation_processors,
     system_of,
 )
-from hvgui.cluster.rules.knowledge.figures import (
-    with_mark,
-)
-from hvgui.cluster.rules.versions import compatible_features
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.model.labels.processors import is_layout_known
 from hvgui.gui.style.translate import tr

@@ -15,7 +15,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.corrections import with_node_memory
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
-from hvgui.cluster.rules.volume_space import place_size
+from hvgui.cluster.rules.storage.volume_space import place_size
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.jobs.next_step import extending

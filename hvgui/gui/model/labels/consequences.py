@@ -13,10 +13,10 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import Tally
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.network.connectivity import is_alive
 from hvgui.cluster.rules.quorum import QuorumStatus, assigned_votes, quorum_status
-from hvgui.cluster.rules.storage_access import keeps_storage
+from hvgui.cluster.rules.storage.storage_access import keeps_storage
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.translate import counted, tr

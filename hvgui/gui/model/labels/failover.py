@@ -14,7 +14,9 @@ from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.vms import Failback, Priority, VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.connectivity import (
+from hvgui.cluster.rules.fault_domains import FaultDomain, nodes_in, sans_in, storage_site
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.network.connectivity import (
     are_joined,
     can_communicate,
     distance_of,
@@ -22,9 +24,7 @@ from hvgui.cluster.rules.connectivity import (
     miss_share,
     missed_heartbeats,
 )
-from hvgui.cluster.rules.fault_domains import FaultDomain, nodes_in, sans_in, storage_site
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage_access import is_unmonitored
+from hvgui.cluster.rules.storage.storage_access import is_unmonitored
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds

@@ -6,8 +6,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
-from hvgui.cluster.rules.time_ranges import copies_stand_in
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.measurements.time_ranges import copies_stand_in
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.model.terms import is_simulated
 
 

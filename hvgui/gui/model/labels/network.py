@@ -12,8 +12,8 @@ from hvgui.cluster.records.sources import Source
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.switches import switch_name
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.network.switches import switch_name
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.marks import marked
 from hvgui.gui.model.objects import Ref, record_of
 from hvgui.gui.model.terms import is_simulated

@@ -12,10 +12,10 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import NEUTRAL
 from hvgui.cluster.rules.blackout import is_noticed
-from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured, lacks_domain
+from hvgui.cluster.rules.network.connectivity import can_communicate
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds

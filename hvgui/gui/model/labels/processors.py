@@ -8,10 +8,10 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.processors import Processor
-from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.rules.knowledge.facts import gap_of, source_of
 from hvgui.cluster.rules.versions import needs_slat
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import system_of
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.style.translate import tr
 
 _MAX_THREADS_PER_CORE = 2

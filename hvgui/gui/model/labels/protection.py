@@ -12,7 +12,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
 from hvgui.cluster.rules.knowledge.facts import gap_of
-from hvgui.cluster.rules.protection import RECENT_BACKUP_SECONDS, age_text, disk_chains, is_lagging, unreplicated_disks
+from hvgui.cluster.rules.vms.protection import (
+    RECENT_BACKUP_SECONDS,
+    age_text,
+    disk_chains,
+    is_lagging,
+    unreplicated_disks,
+)
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.host_needs import can_unlock_tpm

@@ -15,10 +15,10 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import San, Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail
-from hvgui.cluster.rules.calibration import accuracy_line
 from hvgui.cluster.rules.knowledge.facts import copied_origin, explained_source
 from hvgui.cluster.rules.knowledge.source_table import SourceGroup, source_groups, source_table
 from hvgui.cluster.rules.knowledge.sources import Subject
+from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, san_ref, vm_ref

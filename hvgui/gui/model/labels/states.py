@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.dynamic_memory import MemoryStatus
+from hvgui.cluster.rules.vms.dynamic_memory import MemoryStatus
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.style.translate import tr
 

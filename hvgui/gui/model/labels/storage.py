@@ -13,8 +13,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import is_volume_state_unread
-from hvgui.cluster.rules.new_files import is_stand_in, lun_root
-from hvgui.cluster.rules.storage_access import (
+from hvgui.cluster.rules.storage.new_files import is_stand_in, lun_root
+from hvgui.cluster.rules.storage.storage_access import (
     Access,
     disk_access,
     is_working,
@@ -22,7 +22,7 @@ from hvgui.cluster.rules.storage_access import (
     path_bytes_per_second,
     path_is_up,
 )
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed

@@ -13,9 +13,9 @@ from hvgui.cluster.records.storage import DetachedDisk, StoragePath
 from hvgui.cluster.records.tasks import Phase, Task
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.pool_health import drive_name
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.vm_wording import is_lost_unnoticed
+from hvgui.cluster.rules.storage.pool_health import drive_name
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.metrics import MetricsSample
-from hvgui.cluster.rules.dynamic_memory import SHORTAGE_RATING, is_starving
 from hvgui.cluster.rules.knowledge.figures import MEMORY_DEMAND
+from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_starving
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.looks.any_object import look_of

@@ -12,9 +12,9 @@ from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState, Heal
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old, is_volume_state_unread
-from hvgui.cluster.rules.pool_health import health, present_outage
-from hvgui.cluster.rules.storage_access import lun_is_online, volume_state
-from hvgui.cluster.rules.volume_space import rating_of_share
+from hvgui.cluster.rules.storage.pool_health import health, present_outage
+from hvgui.cluster.rules.storage.storage_access import lun_is_online, volume_state
+from hvgui.cluster.rules.storage.volume_space import rating_of_share
 from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.model.hardware_cache import cached

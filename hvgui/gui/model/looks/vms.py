@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.switches import NetworkOutages, has_no_network
+from hvgui.cluster.rules.network.switches import NetworkOutages, has_no_network
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.hardware_cache import cached
 from hvgui.gui.model.labels.states import VM_STATES

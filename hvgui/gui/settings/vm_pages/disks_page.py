@@ -16,7 +16,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
     with_mark,
 )
-from hvgui.cluster.rules.vm_wording import no_disks_text
+from hvgui.cluster.rules.vms.vm_wording import no_disks_text
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.commands import COMMANDS
 from hvgui.gui.features.storage.disks.slot_cards import SlotCards

@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import every_switch, switch_name
+from hvgui.cluster.rules.network.switches import every_switch, switch_name
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.gui.model.labels.network import connection_text
 from hvgui.gui.settings.page import why_unchecked

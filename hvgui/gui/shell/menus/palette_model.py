@@ -19,9 +19,9 @@ from PySide6.QtGui import QColor, QIcon
 
 from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.cluster.rules.fault_domains import places
-from hvgui.cluster.rules.pool_health import drive_name
-from hvgui.cluster.rules.switches import every_switch
-from hvgui.cluster.rules.vm_lookup import namesakes_in
+from hvgui.cluster.rules.network.switches import every_switch
+from hvgui.cluster.rules.storage.pool_health import drive_name
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.gui.commands.command import Command, CommandPage, MenuEntry
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.fact_search import fact_found_by

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import switch_table
+from hvgui.cluster.rules.network.switches import switch_table
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.shell.tour.needs import node_named, vm_named
 from hvgui.gui.style.translate import counted, tr

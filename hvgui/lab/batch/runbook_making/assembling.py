@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState
-from hvgui.cluster.rules.pool_health import drive_warning
+from hvgui.cluster.rules.storage.pool_health import drive_warning
 from hvgui.cluster.rules.versions import platform_product, platform_title
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.runbook import checks

@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKey, VirtualDisk
-from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab
-from hvgui.cluster.rules.new_files import is_doubtful, made_up_root
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.file_users import disk_files
+from hvgui.cluster.rules.storage.new_files import is_doubtful, made_up_root
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.engine.state.world import World
 from hvgui.requests.checks.disk_plan import DiskToAdd, ExistingDisk, NewDisk
 from hvgui.requests.core.request import Request

@@ -15,8 +15,7 @@ from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
-from hvgui.cluster.rules.offloading import merging_offload
-from hvgui.cluster.rules.time_ranges import (
+from hvgui.cluster.rules.measurements.time_ranges import (
     WorkKind,
     copies_stand_in,
     copy_work,
@@ -24,8 +23,9 @@ from hvgui.cluster.rules.time_ranges import (
     storage_work,
     time_range_of,
 )
-from hvgui.cluster.rules.timed_jobs import MIN_TIMED_BYTES
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.measurements.timed_jobs import MIN_TIMED_BYTES
+from hvgui.cluster.rules.storage.offloading import merging_offload
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds

@@ -9,7 +9,7 @@ from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.severity import Urgency
-from hvgui.cluster.rules.domain_controllers import may_be_controller, name_stem
+from hvgui.cluster.rules.vms.domain_controllers import may_be_controller, name_stem
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.core.guesses import obstacles

@@ -11,7 +11,7 @@ from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
-from hvgui.cluster.rules.protection import (
+from hvgui.cluster.rules.vms.protection import (
     RECENT_BACKUP_SECONDS,
     age_text,
     is_shared_vhdx,

@@ -17,9 +17,9 @@ from hvgui.cluster.records.vm_settings import FileUse, LocalFile, MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.live_migration import move_type_threshold
+from hvgui.cluster.rules.network.switches import every_switch, lacking_switches, protected_inner_adapters, vms_on_switch
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.reported_faults import vms_with
-from hvgui.cluster.rules.switches import every_switch, lacking_switches, protected_inner_adapters, vms_on_switch
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds

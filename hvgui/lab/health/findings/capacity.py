@@ -20,7 +20,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
-from hvgui.cluster.rules.switches import unbound_switches
+from hvgui.cluster.rules.network.switches import unbound_switches
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes, format_percent

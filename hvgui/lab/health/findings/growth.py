@@ -10,7 +10,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
-from hvgui.cluster.rules.volume_space import CRITICAL_DAYS
+from hvgui.cluster.rules.storage.volume_space import CRITICAL_DAYS
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.capacity.report import name_in_sentence

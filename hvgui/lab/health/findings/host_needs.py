@@ -12,8 +12,8 @@ from hvgui.cluster.records.vms import (
     reserves_memory_file,
 )
 from hvgui.cluster.results.severity import Urgency, critical_if
-from hvgui.cluster.rules.switches import protected_inner_adapters
-from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place, room_limit
+from hvgui.cluster.rules.network.switches import protected_inner_adapters
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, room_limit
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes

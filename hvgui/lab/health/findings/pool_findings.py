@@ -12,9 +12,9 @@ from hvgui.cluster.records.storage_pool import Drive, Resiliency
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import Urgency
-from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair
-from hvgui.cluster.rules.pool_health import drive_name
-from hvgui.cluster.rules.thin_volumes import is_above_alert
+from hvgui.cluster.rules.storage.pool_capacity import capacity, has_room_for_repair
+from hvgui.cluster.rules.storage.pool_health import drive_name
+from hvgui.cluster.rules.storage.thin_volumes import is_above_alert
 from hvgui.cluster.values.names import plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.pool_checks import volume_names

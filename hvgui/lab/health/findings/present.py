@@ -21,12 +21,12 @@ from hvgui.cluster.results.verdict import Failure
 from hvgui.cluster.rules.health.catalogue import is_looked_for
 from hvgui.cluster.rules.health.check import volume_of
 from hvgui.cluster.rules.health.volumes import leaves_one_connection
+from hvgui.cluster.rules.network.switches import unbound_switches
 from hvgui.cluster.rules.quorum import shown_quorum_status
 from hvgui.cluster.rules.reported_faults import faults_of
-from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_state
-from hvgui.cluster.rules.switches import unbound_switches
+from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, volume_state
+from hvgui.cluster.rules.storage.volume_space import places_of
 from hvgui.cluster.rules.versions import system_of
-from hvgui.cluster.rules.volume_space import places_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_percent

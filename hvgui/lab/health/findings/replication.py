@@ -10,7 +10,7 @@ from hvgui.cluster.records.protection import Replication, ReplicationHealth, Rep
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.gaps import doubts
-from hvgui.cluster.rules.protection import DAY_SECONDS, STATE_CLAUSES, age_text, is_lagging, unreplicated_disks
+from hvgui.cluster.rules.vms.protection import DAY_SECONDS, STATE_CLAUSES, age_text, is_lagging, unreplicated_disks
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.capacity.waiting_replicas import waiting_replicas
 from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_vm, one_if_many

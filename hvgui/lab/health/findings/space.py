@@ -23,12 +23,12 @@ from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.use_trend import UseRise
-from hvgui.cluster.rules.checkpoint_age import checkpoint_age
-from hvgui.cluster.rules.past_use import past_use_of, volume_trend
-from hvgui.cluster.rules.pool_health import present_outage
-from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, room_limit
+from hvgui.cluster.rules.measurements.past_use import past_use_of, volume_trend
+from hvgui.cluster.rules.storage.pool_health import present_outage
+from hvgui.cluster.rules.storage.thin_volumes import room_bytes
+from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, room_limit
+from hvgui.cluster.rules.vms.checkpoint_age import checkpoint_age
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.names import plural

@@ -11,8 +11,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, Event
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.connectivity import can_communicate
-from hvgui.cluster.rules.storage_access import volume_access
+from hvgui.cluster.rules.network.connectivity import can_communicate
+from hvgui.cluster.rules.storage.storage_access import volume_access
 from hvgui.cluster.values.ids import NodeId
 from hvgui.lab.incidents.simulated_logs.node_logs import SimulatedNodeLogs
 

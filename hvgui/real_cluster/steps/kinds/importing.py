@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, StepGoal
 from hvgui.real_cluster.steps.evidence import ON_THE_WAY, GoalInReading, StepEvidence

@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.corrections import with_vm_size
 from hvgui.cluster.rules.knowledge.figures import MEMORY_IN_USE, rests_on_stand_in, stand_in_note
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
-from hvgui.cluster.rules.volume_space import StoragePlace, place_size, room_limit
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size, room_limit
 from hvgui.cluster.values.units import GIB
 from two_worlds import (
     OTHER_STAND_INS,

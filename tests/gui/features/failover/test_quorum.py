@@ -15,8 +15,8 @@ from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vms import FailoverPolicy, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.connectivity import missed_heartbeats
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
+from hvgui.cluster.rules.network.connectivity import missed_heartbeats
 from hvgui.cluster.rules.quorum import quorum_status, shown_quorum_status, with_assigned_votes
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.samples import sample

@@ -26,8 +26,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.balancers import balances_itself
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.knowledge.unread_settings import setting_source
-from hvgui.cluster.rules.pool_capacity import max_nodes
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.pool_capacity import max_nodes
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import DAY_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_clock, in_seconds

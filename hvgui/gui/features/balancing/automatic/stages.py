@@ -7,7 +7,7 @@ from typing import NamedTuple
 from hvgui.cluster.records.balancing import Tip, WatchMode
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.rules.balancers import balances_itself
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.balancing.automatic.story import BalancedVm, BalancingStory

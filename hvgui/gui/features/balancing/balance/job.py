@@ -14,7 +14,7 @@ from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.balancers import MOVED_BY_CLUSTER, MOVED_FOR_TIP
-from hvgui.cluster.rules.time_ranges import range_of_moves
+from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.balancing.balance.draft import BalanceDraft

@@ -13,7 +13,7 @@ from hvgui.cluster.results.brief import WHY, Brief, Detail, Remark, extended, re
 from hvgui.cluster.results.harm_answer import remarks_on_job
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import duration_text
-from hvgui.cluster.rules.time_ranges import range_of_moves
+from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.jobs.figures import whole_time

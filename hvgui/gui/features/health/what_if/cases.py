@@ -7,7 +7,7 @@ import enum
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.fault_domains import places
-from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.model.objects import Ref, drive_ref, node_ref, place_ref
 from hvgui.gui.style.translate import tr

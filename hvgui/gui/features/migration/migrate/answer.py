@@ -20,8 +20,8 @@ from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in, with_mark
-from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds

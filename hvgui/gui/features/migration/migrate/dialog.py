@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QCheckBox, QWidget
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE
-from hvgui.cluster.rules.calibration import accuracy_line
+from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps

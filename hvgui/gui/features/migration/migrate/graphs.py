@@ -17,8 +17,8 @@ from hvgui.cluster.results.time_range import TimeRange, blackout_text, format_ti
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.time_ranges import time_range_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.measurements.time_ranges import time_range_of
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import in_seconds

@@ -10,7 +10,7 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.migration.migrate.client_view import ClientView

@@ -7,7 +7,7 @@ from typing import Any
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.pool_capacity import why_no_pool
+from hvgui.cluster.rules.storage.pool_capacity import why_no_pool
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.building.lab_plan import (
     LabPlan,

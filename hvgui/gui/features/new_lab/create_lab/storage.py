@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.storage_pool import Media, Resiliency, StoragePool
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.pool_capacity import capacity, usable_bytes, usual_resiliency, why_no_pool, why_not_on
+from hvgui.cluster.rules.storage.pool_capacity import capacity, usable_bytes, usual_resiliency, why_no_pool, why_not_on
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,

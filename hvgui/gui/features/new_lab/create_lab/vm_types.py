@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.building.lab_plan import (
     LabPlan,

@@ -7,7 +7,7 @@ from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.network import SLOW_LINK, NetworkRole
-from hvgui.cluster.rules.pool_capacity import usual_resiliency
+from hvgui.cluster.rules.storage.pool_capacity import usual_resiliency
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
 from hvgui.exchange.building.lab_plan import LabPlan
 from hvgui.exchange.building.new_lab import layout_of

@@ -16,7 +16,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vm_lookup import namesakes_in
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.gui.jobs.draft import Draft

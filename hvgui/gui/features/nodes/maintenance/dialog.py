@@ -15,11 +15,11 @@ from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.maintenance_plan import WayOut
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.calibration import accuracy_line
 from hvgui.cluster.rules.knowledge.figures import (
     stand_in_note,
 )
-from hvgui.cluster.rules.patch_times import MIN_RESTART_SECONDS
+from hvgui.cluster.rules.measurements.calibration import accuracy_line
+from hvgui.cluster.rules.measurements.patch_times import MIN_RESTART_SECONDS
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.exchange.runbook.transcript import RealNight
 from hvgui.gui.commands.context import CommandContext

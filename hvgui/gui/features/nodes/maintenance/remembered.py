@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
-from hvgui.cluster.rules.patch_times import USUAL_INSTALL_SECONDS, USUAL_RESTART_SECONDS
+from hvgui.cluster.rules.measurements.patch_times import USUAL_INSTALL_SECONDS, USUAL_RESTART_SECONDS
 from hvgui.cluster.rules.versions import is_in_upgrade
 from hvgui.cluster.values.calendar import DAY_NS, Calendar, format_time_of_day
 from hvgui.gui.style.settings import remember, remembered_list

@@ -15,8 +15,8 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import DiskKind, Lun, LunUse, NodeDrive, Volume
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.node_drives import drives_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.node_drives import drives_of
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import LEFT, RIGHT, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.vm_wording import no_disks_text, vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import no_disks_text, vm_state_words
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens, the_vm

@@ -12,8 +12,8 @@ from hvgui.cluster.records.storage import Partition, Slot
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.guests import GuestDisk, guest_disks, is_linux
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import GuestDisk, guest_disks, is_linux
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import RIGHT

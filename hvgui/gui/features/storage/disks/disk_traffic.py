@@ -12,7 +12,7 @@ import numpy as np
 
 from hvgui.cluster.records.storage import Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import GuestDisk, guest_disks, is_linux
+from hvgui.cluster.rules.vms.guests import GuestDisk, guest_disks, is_linux
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.graphs.colors import ColorRole

@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.storage import MAX_MBR_BYTES, Partition, PartitionStyle
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import GuestDisk, free_letters
+from hvgui.cluster.rules.vms.guests import GuestDisk, free_letters
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext

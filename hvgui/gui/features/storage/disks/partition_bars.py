@@ -20,9 +20,9 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Partition
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.guests import GuestDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import GuestDisk
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.gui.cards.card_style import LEFT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart

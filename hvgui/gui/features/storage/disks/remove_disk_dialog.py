@@ -5,8 +5,8 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, Partition
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import GuestDisk, disk_at
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import GuestDisk, disk_at
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.states import first_names

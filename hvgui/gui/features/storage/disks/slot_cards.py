@@ -18,8 +18,8 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Controller, Slot
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.guests import bus_order, guest_disks
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.vms.guests import bus_order, guest_disks
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.cards.card_style import LEFT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot

@@ -8,7 +8,7 @@ from typing import Any
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.history import history_of

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.rules.file_users import indexing_files
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.file_users import indexing_files
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps

@@ -13,9 +13,9 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     made_up_bytes,
 )
-from hvgui.cluster.rules.new_files import new_root
-from hvgui.cluster.rules.vm_lookup import vm_label
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.new_files import new_root
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.form import JobForm

@@ -16,7 +16,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     has_assumed_file,
     vms_with_stand_in,
 )
-from hvgui.cluster.rules.volume_space import StoragePlace, places_of, rating_of_share, vm_space
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of, rating_of_share, vm_space
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names

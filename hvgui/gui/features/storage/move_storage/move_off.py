@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.rules.knowledge.figures import (
     made_up_bytes,
 )
-from hvgui.cluster.rules.vm_lookup import vm_label
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
     vms_with_stand_in,
 )
-from hvgui.cluster.rules.volume_space import StoragePlace, is_space_unread, place_size
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_space_unread, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob, moved_bytes

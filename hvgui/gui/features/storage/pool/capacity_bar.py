@@ -15,11 +15,11 @@ from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import with_pool_mark
-from hvgui.cluster.rules.pool_capacity import capacity, has_room_for_repair, usable_bytes, usual_resiliency
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_capacity import capacity, has_room_for_repair, usable_bytes, usual_resiliency
+from hvgui.cluster.rules.storage.pool_health import (
     present_outage,
 )
-from hvgui.cluster.rules.thin_volumes import allocated_share, is_above_alert, is_full
+from hvgui.cluster.rules.storage.thin_volumes import allocated_share, is_above_alert, is_full
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.graphs.colors import ColorRole, stack_color, tint_color

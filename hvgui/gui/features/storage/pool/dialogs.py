@@ -7,15 +7,15 @@ from functools import cache
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import USUAL_MIRROR_SHARE, Resiliency, lun_name_of
 from hvgui.cluster.rules.knowledge.figures import with_pool_mark
-from hvgui.cluster.rules.pool_capacity import (
+from hvgui.cluster.rules.storage.pool_capacity import (
     efficiency,
     footprint_bytes,
     usable_bytes,
     usual_resiliency,
     why_unavailable,
 )
-from hvgui.cluster.rules.pool_health import losses_of, would_survive
-from hvgui.cluster.rules.thin_volumes import why_not_thin
+from hvgui.cluster.rules.storage.pool_health import losses_of, would_survive
+from hvgui.cluster.rules.storage.thin_volumes import why_not_thin
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.gui.commands.context import CommandContext

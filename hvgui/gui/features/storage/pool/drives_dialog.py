@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from hvgui.cluster.rules.pool_health import drive_name
+from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.commands.context import CommandContext

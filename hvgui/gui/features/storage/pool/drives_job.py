@@ -12,10 +12,10 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import with_pool_mark
-from hvgui.cluster.rules.pool_capacity import usable_bytes, usual_resiliency, with_new_drives
-from hvgui.cluster.rules.pool_health import RepairProgress, copy_progress, repair_progress, why_unhealthy
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace, thin_volume_places
+from hvgui.cluster.rules.storage.pool_capacity import usable_bytes, usual_resiliency, with_new_drives
+from hvgui.cluster.rules.storage.pool_health import RepairProgress, copy_progress, repair_progress, why_unhealthy
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, thin_volume_places
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve

@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_health import (
     PoolOutage,
     drive_name,
     losses_of,

@@ -9,7 +9,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage.pool_health import (
     losses_of,
     pool_quorum,
     present_outage,

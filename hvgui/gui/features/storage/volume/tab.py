@@ -11,7 +11,7 @@ from hvgui.cluster.records.storage import Lun, Volume
 from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
 )
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.cards.panels import PageGround, Panel

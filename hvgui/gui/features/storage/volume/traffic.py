@@ -12,9 +12,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.metrics import Column, DiskActivity, MeasuredDisks, MetricsSample, disk_key
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage_access import Access, volume_access
-from hvgui.cluster.rules.vm_lookup import vm_label
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.storage_access import Access, volume_access
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.gui.style.translate import tr
 

@@ -10,8 +10,8 @@ from hvgui.cluster.records.storage import Lun, LunUse, Volume
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.past_use import past_use_of
-from hvgui.cluster.rules.volume_space import PlaceSize, rating_of_share
+from hvgui.cluster.rules.measurements.past_use import past_use_of
+from hvgui.cluster.rules.storage.volume_space import PlaceSize, rating_of_share
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.space.reach import StorageReach

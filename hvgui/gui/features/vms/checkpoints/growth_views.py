@@ -9,7 +9,7 @@ import numpy as np
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
-from hvgui.cluster.rules.volume_space import StoragePlace, known_room, vm_space
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, vm_space
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole

@@ -18,7 +18,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     is_chain_unknown,
 )
-from hvgui.cluster.rules.volume_space import StoragePlace, known_room, place_size, places_of, rating_of_share
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, places_of, rating_of_share
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.checkpoints.chain_picture import (

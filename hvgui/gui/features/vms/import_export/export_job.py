@@ -16,8 +16,8 @@ from hvgui.cluster.rules.knowledge.figures import (
     has_assumed_file,
 )
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
-from hvgui.cluster.rules.time_ranges import copy_range
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.measurements.time_ranges import copy_range
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes

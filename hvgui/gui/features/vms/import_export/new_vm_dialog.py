@@ -12,7 +12,7 @@ from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, m
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.volume_space import StoragePlace, places_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps

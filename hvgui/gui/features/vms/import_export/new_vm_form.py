@@ -14,12 +14,12 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.guests import installed_bytes, starts_with_uefi
-from hvgui.cluster.rules.new_files import new_root
-from hvgui.cluster.rules.switches import every_switch
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.cluster.rules.workloads import WORKLOADS
+from hvgui.cluster.rules.network.switches import every_switch
+from hvgui.cluster.rules.storage.new_files import new_root
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import installed_bytes, starts_with_uefi
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes, format_percent, format_rate

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.switches import possible_switches
+from hvgui.cluster.rules.network.switches import possible_switches
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.model.labels.vms import node_name

@@ -6,7 +6,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps

@@ -16,12 +16,12 @@ from PySide6.QtWidgets import QAbstractButton, QWidget
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
-from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import has_assumed_file, rests_on_stand_in
-from hvgui.cluster.rules.new_files import is_stand_in, new_root
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.new_files import is_stand_in, new_root
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import is_linux
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QSizePolicy, QStackedWidget, QTabBar, QWidget
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.volume_space import StoragePlace, memory_file_place
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place
 from hvgui.gui.features.vms.import_vm.cards import ImportCards
 from hvgui.gui.features.vms.import_vm.identities import ShownCopy
 from hvgui.gui.features.vms.import_vm.job import ImportJob

@@ -14,8 +14,8 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, identity_of, sid_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink
-from hvgui.cluster.rules.guests import is_linux
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import is_linux
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.jobs.phase import JobPhase

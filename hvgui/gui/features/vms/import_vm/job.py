@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import ImportOrigin, Operation, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.jobs.job import Job

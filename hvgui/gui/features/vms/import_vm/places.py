@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
 
 LOCAL_DISK = StoragePlace()

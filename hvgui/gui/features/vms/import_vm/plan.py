@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import free_macs
-from hvgui.cluster.rules.volume_space import StoragePlace, put_used_bytes
+from hvgui.cluster.rules.network.switches import free_macs
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, put_used_bytes
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import

@@ -13,7 +13,7 @@ from PySide6.QtWidgets import QComboBox, QListView, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
+from hvgui.cluster.rules.vms.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult

@@ -8,7 +8,7 @@ from PySide6.QtCore import QPoint, QRectF, QSize
 from PySide6.QtGui import QColor, QPainter, QPainterPath, QRegion
 from PySide6.QtWidgets import QSizePolicy
 
-from hvgui.cluster.rules.dynamic_memory import SHORTAGE_RATING
+from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, box, write
 from hvgui.gui.cards.painted_chart import PaintedChart

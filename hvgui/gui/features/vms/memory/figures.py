@@ -7,9 +7,9 @@ from typing import NamedTuple
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.brief import Detail, Figure
-from hvgui.cluster.rules.dynamic_memory import is_dynamic, memory_status, pressure, target_bytes
 from hvgui.cluster.rules.knowledge.figures import MEMORY_DEMAND, MEMORY_IN_USE, rests_on_stand_in, with_mark
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
+from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic, memory_status, pressure, target_bytes
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, DEMAND, MemoryOutlook

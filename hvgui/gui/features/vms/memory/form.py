@@ -13,7 +13,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.vm_lookup import vm_label
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.memory.draft import MemoryDraft, check_changes, draft_of, refused_settings

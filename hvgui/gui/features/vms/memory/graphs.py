@@ -11,9 +11,9 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.dynamic_memory import is_dynamic
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
-from hvgui.cluster.rules.vm_lookup import vm_label
+from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShares
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook

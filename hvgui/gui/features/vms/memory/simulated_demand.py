@@ -14,7 +14,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.dynamic_memory import takes_part
+from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.cluster.values.units import MIB, NANOSECONDS, format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.memory.demand_patterns import PRESETS, PRESETS_BY_ID, steady_demand, usual_loads

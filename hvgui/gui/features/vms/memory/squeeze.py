@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, takes_part, target_bytes, why_it_stands
+from hvgui.cluster.rules.vms.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, takes_part, target_bytes, why_it_stands
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.vms.memory.demand_patterns import steady_demand

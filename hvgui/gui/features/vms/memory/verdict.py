@@ -15,12 +15,12 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark, as_sentence
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.dynamic_memory import SHORTAGE_RATING, is_dynamic, is_starving, target_bytes, why_it_stands
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, gap_clause
+from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_dynamic, is_starving, target_bytes, why_it_stands
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.gui.features.vms.memory.outlook import MemoryPath

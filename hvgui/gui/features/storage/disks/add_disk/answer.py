@@ -12,11 +12,11 @@ from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Figure, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.guests import guest_disks, is_blank
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.offloading import zeroing_offload
-from hvgui.cluster.rules.protection import unreplicated_disks
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.offloading import zeroing_offload
+from hvgui.cluster.rules.vms.guests import guest_disks, is_blank
+from hvgui.cluster.rules.vms.protection import unreplicated_disks
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.features.storage.disks.add_disk.graphs import space_change

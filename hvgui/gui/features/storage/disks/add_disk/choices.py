@@ -11,9 +11,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, LunUse, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.storage_access import lun_access
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.storage_access import lun_access
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.labels.storage import place_text

@@ -12,11 +12,11 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import NEW_DISK, Controller, DiskKey, DiskKind, Slot
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.copy_speeds import san_of
-from hvgui.cluster.rules.guests import bus_order, is_blank
-from hvgui.cluster.rules.new_files import folder_on_drive
-from hvgui.cluster.rules.offloading import zeroing_offload
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.measurements.copy_speeds import san_of
+from hvgui.cluster.rules.storage.new_files import folder_on_drive
+from hvgui.cluster.rules.storage.offloading import zeroing_offload
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import bus_order, is_blank
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.features.storage.disks.add_disk.choices import free_slots, taken_slots

@@ -14,8 +14,8 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKey, DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.new_files import new_folder
-from hvgui.cluster.rules.vm_lookup import vm_label
+from hvgui.cluster.rules.storage.new_files import new_folder
+from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.add_disk.choices import (

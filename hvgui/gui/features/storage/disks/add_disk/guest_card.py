@@ -6,8 +6,8 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.guests import GuestDisk, guest_disks, is_blank
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import GuestDisk, guest_disks, is_blank
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob

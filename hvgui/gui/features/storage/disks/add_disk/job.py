@@ -8,9 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, Slot
 from hvgui.cluster.records.tasks import NO_ADDED_DISKS, AddedDisks, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.guests import with_added_disks
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import with_added_disks
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.storage.disks.disk_traffic import (
     DiskGroup,

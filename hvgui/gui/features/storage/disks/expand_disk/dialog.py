@@ -5,11 +5,11 @@ from __future__ import annotations
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.results.brief import Brief
-from hvgui.cluster.rules.file_users import indexing_files
-from hvgui.cluster.rules.guests import disk_at
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.file_users import indexing_files
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import disk_at
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.storage.disks.expand_disk.form import ExpandDiskForm

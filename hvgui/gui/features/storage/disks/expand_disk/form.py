@@ -5,12 +5,12 @@ from __future__ import annotations
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Slot
-from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks
 from hvgui.cluster.rules.knowledge.figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.vms.guests import GuestDisk, disk_at, guest_disks
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.context import CommandContext

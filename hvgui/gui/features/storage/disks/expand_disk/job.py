@@ -10,10 +10,10 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.guests import disk_at, is_linux
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.guests import disk_at, is_linux
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes

@@ -16,7 +16,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB
 

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import Guest
-from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.vms.guests import system_of
 
 
 @pytest.mark.parametrize(

@@ -17,10 +17,10 @@ from hvgui.cluster.records.storage import NodeDrive, VirtualDisk
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.earlier_rules import makes_up_paths
-from hvgui.cluster.rules.file_users import disk_files
-from hvgui.cluster.rules.node_drives import drive_at, drive_of, drives_of
-from hvgui.cluster.rules.vm_hardware import is_imported
-from hvgui.cluster.rules.volume_space import StoragePlace
+from hvgui.cluster.rules.storage.file_users import disk_files
+from hvgui.cluster.rules.storage.node_drives import drive_at, drive_of, drives_of
+from hvgui.cluster.rules.storage.volume_space import StoragePlace
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.names import as_file_name
 from hvgui.cluster.values.units import one_line

@@ -23,15 +23,15 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules import offloading
-from hvgui.cluster.rules.copy_speeds import san_of, speeds_without_odx
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.live_migration import transport_of
-from hvgui.cluster.rules.offloading import Offload
-from hvgui.cluster.rules.own_record import ForecastMove, with_own_records
-from hvgui.cluster.rules.storage_access import path_bytes_per_second
-from hvgui.cluster.rules.timed_jobs import TimedPace
+from hvgui.cluster.rules.measurements.copy_speeds import san_of, speeds_without_odx
+from hvgui.cluster.rules.measurements.own_record import ForecastMove, with_own_records
+from hvgui.cluster.rules.measurements.timed_jobs import TimedPace
+from hvgui.cluster.rules.storage import offloading
+from hvgui.cluster.rules.storage.offloading import Offload
+from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
 from hvgui.cluster.values.units import format_link_speed, in_seconds
 
 _SLOWEST_COPY, _FASTEST_COPY = 25e6, 600e6

@@ -13,7 +13,7 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import FileSystem, San, VirtualDisk, Volume
 from hvgui.cluster.releases.profiles import Profile, capabilities
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.node_drives import drive_of, is_on_system_drive
+from hvgui.cluster.rules.storage.node_drives import drive_of, is_on_system_drive
 from hvgui.cluster.values.units import GIB, TIB
 
 _FAST_REFS_FROM = 9

@@ -13,9 +13,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.quorum import QuorumModel, Tally
 from hvgui.cluster.records.storage_pool import DriveState, Health, Media, Repair, RepairSpeed, Resiliency, StoragePool
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules import pool_capacity as room
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.pool_health import (
+from hvgui.cluster.rules.storage import pool_capacity as room
+from hvgui.cluster.rules.storage.pool_health import (
     Loss,
     PoolOutage,
     health,

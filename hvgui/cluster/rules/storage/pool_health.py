@@ -45,8 +45,8 @@ from hvgui.cluster.records.storage_pool import (
     Resiliency,
     StoragePool,
 )
-from hvgui.cluster.rules.pool_capacity import data_shares, has_room_for_repair
 from hvgui.cluster.rules.quorum import model_of, quorum_status_among, with_assigned_votes, witness_node
+from hvgui.cluster.rules.storage.pool_capacity import data_shares, has_room_for_repair
 from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.units import in_seconds
 

@@ -11,7 +11,7 @@ from statistics import median
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import San, VirtualDisk
-from hvgui.cluster.rules.offloading import ODX_COPY_GAIN
+from hvgui.cluster.rules.storage.offloading import ODX_COPY_GAIN
 
 MAX_COPIES = 20
 """Only the newest count, so that a storage system that was replaced is forgotten."""

@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, ClusterRecord, NetChanges
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import NodeDrive
-from hvgui.cluster.rules.node_drives import drive_at, drive_root, drives_of, is_on_system_drive
+from hvgui.cluster.rules.storage.node_drives import drive_at, drive_root, drives_of, is_on_system_drive
 from hvgui.cluster.values.ids import NodeId
 
 FIRST, SECOND = NodeId(0), NodeId(1)

@@ -13,9 +13,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally
 from hvgui.cluster.records.storage_pool import DriveState, Health, Rebalance, Repair, Resiliency, StoragePool
-from hvgui.cluster.rules import pool_health as rules
-from hvgui.cluster.rules.pool_capacity import capacity
-from hvgui.cluster.rules.pool_health import Loss, PoolOutage, RepairProgress
+from hvgui.cluster.rules.storage import pool_health as rules
+from hvgui.cluster.rules.storage.pool_capacity import capacity
+from hvgui.cluster.rules.storage.pool_health import Loss, PoolOutage, RepairProgress
 from hvgui.cluster.values.units import NANOSECONDS
 from pool_labs import pool_record
 

@@ -20,15 +20,15 @@ from hvgui.cluster.records.vms import VirtualMachine, first_virtual_disk, memory
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.node_drives import (
+from hvgui.cluster.rules.storage.node_drives import (
     SYSTEM_DRIVE_RESERVE_BYTES,
     drive_at,
     drive_of,
     drive_title,
     is_on_system_drive,
 )
-from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.rules.storage.thin_volumes import room_bytes
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 
 NEARLY_FULL, FULL = 0.85, 0.97

@@ -15,8 +15,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import San, StorageJob, StorageRoute, TimedJob, VirtualDisk
-from hvgui.cluster.rules.copy_speeds import san_of
-from hvgui.cluster.rules.offloading import Offload
+from hvgui.cluster.rules.measurements.copy_speeds import san_of
+from hvgui.cluster.rules.storage.offloading import Offload
 from hvgui.cluster.values.units import GIB
 
 MIN_TIMED_BYTES = GIB

@@ -13,8 +13,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.results.use_trend import UseTrend
-from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.rules.trend import trend_of
+from hvgui.cluster.rules.measurements.trend import trend_of
+from hvgui.cluster.rules.storage.thin_volumes import room_bytes
 
 _DAY_SECONDS = 86_400
 _LEVEL_DAYS = 14

@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.storage_pool import SLAB_BYTES, PoolVolume, StoragePool, in_slabs
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.rules.pool_capacity import capacity, unallocated_bytes
+from hvgui.cluster.rules.storage.pool_capacity import capacity, unallocated_bytes
 
 THIN_FROM = 12
 """The functional level of Windows Server 2025."""

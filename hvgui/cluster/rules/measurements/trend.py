@@ -18,7 +18,7 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.results.use_trend import UseRise, UseTeeth, UseTrend
-from hvgui.cluster.rules.trend_shapes import (
+from hvgui.cluster.rules.measurements.trend_shapes import (
     JUMP_DEVIATIONS,
     LEAST_JUMP_SHARE,
     LONGEST_JUMP_DAYS,

@@ -17,7 +17,7 @@ from hvgui.cluster.records.network import Network, NetworkRole, SwitchKind, Virt
 from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.connectivity import can_communicate
+from hvgui.cluster.rules.network.connectivity import can_communicate
 from hvgui.cluster.rules.reported_faults import faults_of
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId

@@ -35,7 +35,7 @@ from hvgui.cluster.records.storage_pool import (
 )
 from hvgui.cluster.records.vm_settings import Load
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.rules.storage_access import storage_link_bytes_per_second
+from hvgui.cluster.rules.storage.storage_access import storage_link_bytes_per_second
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import MIB, nanoseconds
 

@@ -28,7 +28,7 @@ from hvgui.cluster.records.storage import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_lun
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.storage_access import (
+from hvgui.cluster.rules.storage.storage_access import (
     Access,
     disk_access,
     lun_access,

@@ -1,0 +1,1 @@
+"""Rules for the networks between nodes (`connectivity.py`), and for those of VMs (`switches.py`)."""

@@ -1,0 +1,1 @@
+"""Rules for a single VM: its hardware, guest, memory, load and protection."""
