@@ -25,7 +25,7 @@ os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 site.addsitedir(str(Path(__file__).parent / "harness"))
 
 if TYPE_CHECKING:
-    from powershell_stand_ins import StandInCluster
+    from mock_cluster import MockCluster
 
 pytest_plugins = ["strictness", "quick_cases", "skip_reasons"]
 ORDER = (
@@ -44,14 +44,14 @@ def first_sample(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.fixture(scope="session")
-def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[StandInCluster]:
-    """The stand-in for the real cluster: one PowerShell process for all tests."""
+def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[MockCluster]:
+    """The mock for the real cluster: one PowerShell process for all tests."""
+    from mock_cluster import PWSH, MockCluster  # noqa: PLC0415  few tests need it
     from powershell_program import WHY_NOT  # noqa: PLC0415
-    from powershell_stand_ins import PWSH, StandInCluster  # noqa: PLC0415  few tests need it
 
     if not PWSH:
         pytest.skip(WHY_NOT)
-    cluster = StandInCluster(tmp_path_factory.mktemp("runbook"))
+    cluster = MockCluster(tmp_path_factory.mktemp("runbook"))
     yield cluster
     cluster.close()
 

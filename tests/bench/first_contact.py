@@ -1,4 +1,4 @@
-"""How long connecting takes on stand-ins: `python tests/bench/first_contact.py [--against COMMIT]`.
+"""How long connecting takes on mocks: `python tests/bench/first_contact.py [--against COMMIT]`.
 
 Each remote operation sleeps. "Waiting" is that sleep in the collector's busiest session, which doesn't depend on this
 computer. The exit code is 1 if the tree takes more than 10 s, a step more than 40 operations, or a full reading more

@@ -16,7 +16,7 @@ site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 from measuring import say, sized
 
 from counted_import import run_import
-from powershell_stand_ins import PWSH, StandInCluster
+from mock_cluster import PWSH, MockCluster
 
 NODES, VMS = sized((16, 500), (2, 4))
 MAX_OPERATIONS = 100
@@ -27,8 +27,8 @@ def main() -> int:
     if not PWSH:
         say("No operations were counted, because there is no PowerShell here.")
         return 0
-    with tempfile.TemporaryDirectory() as folder, closing(StandInCluster(Path(folder))) as stand_ins:
-        output, operations = run_import(stand_ins, NODES, VMS)
+    with tempfile.TemporaryDirectory() as folder, closing(MockCluster(Path(folder))) as mocks:
+        output, operations = run_import(mocks, NODES, VMS)
     if "hvgui-step finished" not in output:
         say(output)
         return 1

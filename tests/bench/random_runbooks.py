@@ -19,8 +19,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "gene
 
 from measuring import say
 
+from mock_cluster import PWSH, MockCluster
 from powershell_program import WHY_NOT
-from powershell_stand_ins import PWSH, StandInCluster
 from runbook_sequences import everything_to_cover, run_sequence
 
 _FULL_RUN = 300
@@ -42,7 +42,7 @@ def main() -> int:
     changed = 0
     covered = Counter[str]()
     with tempfile.TemporaryDirectory() as folder:
-        real = StandInCluster(Path(folder))
+        real = MockCluster(Path(folder))
         for seed in seeds:
             try:
                 result = run_sequence(real, seed, Path(folder))

@@ -1,7 +1,7 @@
 """Does a runbook end in the state that the lab predicts, on every release and after any interruption?
 
 Run by hand: `python tests/bench/runbook_nights.py`, also with `--every 5` or `--first 1`. It needs PowerShell 7. Each
-night runs on the stand-in cluster once in one go. It is then interrupted after each change, pause and saving of its
+night runs on the mock cluster once in one go. It is then interrupted after each change, pause and saving of its
 progress, and continued. With four nodes, that is done at every fifth of these moments.
 """
 
@@ -19,9 +19,9 @@ site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 from measuring import say
 
 from hvgui.cluster.records.settings import RepairWait
+from mock_cluster import PWSH, MockCluster
 from patch_nights import PatchNight, begin_night, interrupted_nights, wrong_at_the_end
 from powershell_program import WHY_NOT
-from powershell_stand_ins import PWSH, StandInCluster
 
 RELEASES = (("2016", False), ("2019", False), ("2019", True), ("2022", True), ("2025", True))
 """Each with whether its drain takes the node's drives out of the pool."""
@@ -46,7 +46,7 @@ def main() -> int:
         return 0
     runs = wrong = 0
     with tempfile.TemporaryDirectory() as folder:
-        real = StandInCluster(Path(folder))
+        real = MockCluster(Path(folder))
         for night in NIGHTS[options.skip : options.first]:
             uninterrupted = wrong_at_the_end(real, night, begin_night(real, night))
             every = options.every * (1 if night.nodes == 2 else 5)

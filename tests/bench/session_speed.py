@@ -30,7 +30,7 @@ SECONDS = float(os.environ.get("SECONDS_A_PART", sized("15", "0.05")))
 
 
 class Lateness(threading.Thread):
-    """Stands in for a window: wakes up every 10 ms, fetches frames every third time, and notes how late it is."""
+    """Mocks a window: wakes up every 10 ms, fetches frames every third time, and notes how late it is."""
 
     def __init__(self, session: Session, seconds: float) -> None:
         super().__init__()

@@ -3,7 +3,7 @@
     python tests/bench/step_faults.py [--drawn N] [--kinds KIND ...] [--powershell]
 
 Tries each fault at each point of each kind of step, and then drawn cases with several faults. With --powershell, the
-steps' own scripts run on stand-ins, and only the points inside a script are tried. The exit code is 1 if a case goes
+steps' own scripts run on mocks, and only the points inside a script are tried. The exit code is 1 if a case goes
 wrong; tests/harness/real_cluster/faulty_steps.py says what that means.
 """
 
@@ -21,8 +21,8 @@ from pathlib import Path
 site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from faulty_steps import FAULTY_KINDS, HVGUI, drawn, every_point, outcome_of
+from mock_cluster import PWSH, MockCluster
 from powershell_program import WHY_NOT
-from powershell_stand_ins import PWSH, StandInCluster
 from scripted_steps import ImitatedStepScript, RealStepScript, StepScript
 
 
@@ -46,7 +46,7 @@ def main(arguments: Sequence[str]) -> int:
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as stack:
         script: StepScript = ImitatedStepScript()
         if options.powershell:
-            script = RealStepScript(stack.enter_context(contextlib.closing(StandInCluster(Path(folder)))))
+            script = RealStepScript(stack.enter_context(contextlib.closing(MockCluster(Path(folder)))))
         for number, case in enumerate(cases):
             cause, wrongs = outcome_of(case, script, Path(folder) / f"{number}.hvrec")
             ends["open" if cause is None else cause.value] += 1

@@ -41,8 +41,8 @@ from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.storage_columns import DISK_TABLE
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
+from mock_session import MockSession
 from small_cluster import small_record, small_vm
-from stand_in import StandInSession
 
 VMS, DISKS = sized((40, 250), (2, 20))
 
@@ -105,7 +105,7 @@ def engine(cluster: ClusterRecord) -> None:
     say(f"{'engine alone':58} {600 / (time.perf_counter() - began):,.0f} simulated seconds per second")
 
 
-class StandInWindow(QMainWindow):
+class MockWindow(QMainWindow):
     """Has what the measured dialogs connect to."""
 
     def open_menu_of(self, *_arguments: object) -> None:
@@ -117,9 +117,9 @@ def window(cluster: ClusterRecord) -> None:
     application = QApplication.instance() or QApplication(sys.argv)
     assert isinstance(application, QApplication)
     prepare(application)
-    bridge = Bridge(StandInSession(cluster))  # type: ignore[arg-type]  # same interface
+    bridge = Bridge(MockSession(cluster))  # type: ignore[arg-type]  # same interface
     cluster_view = ClusterView(bridge)
-    parent = StandInWindow()
+    parent = MockWindow()
     context = CommandContext(parent, parent)  # type: ignore[arg-type]  # has what these dialogs use
     context.bridge = bridge
     context.cluster_view = cluster_view

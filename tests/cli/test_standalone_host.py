@@ -31,7 +31,7 @@ HOSTS: dict[str, Callable[[], Json]] = {"server": server, "half read": lambda: h
 
 NEED_A_CLUSTER = ("validate", "whatif", "balance", "maintenance")
 READ_NO_LAB = ("compare-measured", "new", "vhd", "collect", "follow")
-"""The last two have tests of their own, with stand-ins for Windows."""
+"""The last two have tests of their own, with mocks for Windows."""
 # Each command finds what the earlier ones have left.
 SESSION = (
     "inventory host.json -o host.hvlab",

@@ -59,7 +59,7 @@ def test_only_one_function_finds_windows_powershell() -> None:
     assert finders == {"collector.py"}
 
 
-def test_no_script_or_stand_in_calls_a_method_of_a_newer_dotnet() -> None:
+def test_no_script_or_mock_calls_a_method_of_a_newer_dotnet() -> None:
     scripts = [path for folder in (TESTS, RESOURCES, PACKAGING) for path in folder.rglob("*.ps*1")]
     text = "\n".join(path.read_text(encoding="utf-8") for path in scripts)
     called = set(re.findall(r"\]::(\w+)\(", text))
@@ -69,7 +69,7 @@ def test_no_script_or_stand_in_calls_a_method_of_a_newer_dotnet() -> None:
 
 @pytest.mark.thorough
 @needs_powershell
-def test_no_script_or_stand_in_has_operators_of_powershell_7() -> None:
+def test_no_script_or_mock_has_operators_of_powershell_7() -> None:
     ended = run(
         f"foreach ($file in Get-ChildItem '{TESTS}', '{RESOURCES}', '{quotable(PACKAGING)}'"
         " -Recurse -Include *.ps1, *.psm1) {"

@@ -17,7 +17,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
-from stand_in import StandInSession
+from mock_session import MockSession
 
 
 @pytest.fixture(autouse=True)
@@ -42,14 +42,14 @@ def office() -> ClusterRecord:
 
 
 @pytest.fixture
-def stand_in(office: ClusterRecord) -> StandInSession:
-    return StandInSession(office)
+def mock_session(office: ClusterRecord) -> MockSession:
+    return MockSession(office)
 
 
 @pytest.fixture
-def office_bridge(qapp: object, stand_in: StandInSession) -> Iterator[Bridge]:
+def office_bridge(qapp: object, mock_session: MockSession) -> Iterator[Bridge]:
     """Ticks only when the test calls `tick`."""
-    bridge = Bridge(stand_in)  # type: ignore[arg-type]  # same interface, see above
+    bridge = Bridge(mock_session)  # type: ignore[arg-type]  # same interface, see above
     yield bridge
     bridge.stop()
 

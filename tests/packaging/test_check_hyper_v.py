@@ -1,4 +1,4 @@
-"""check_hyper_v.py on stand-ins. It runs on people's own computers, so it must touch nothing that it hasn't created."""
+"""check_hyper_v.py on mocks. It runs on people's own computers, so it must touch nothing that it hasn't created."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_whole_check_passes_and_leaves_the_host_as_it_was(tmp_path, monkeypatch,
 
 
 class _FailingHost:
-    """Stands in for hvgui's part. It fails as soon as the VM exists."""
+    """Mocks hvgui's part. It fails as soon as the VM exists."""
 
     failed_queries = frozenset()
 

@@ -141,7 +141,7 @@ def test_unused_macos_framework_is_excluded_completely(place: str) -> None:
     assert contents.is_included(place.replace("QtNetwork", "QtWidgets"), "site-packages", "darwin")
 
 
-@pytest.mark.skipif(sys.platform == "win32", reason="a script stands in for the program")
+@pytest.mark.skipif(sys.platform == "win32", reason="a script mocks the program")
 def test_build_fails_when_its_smoke_test_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(freezing, "BUILD", tmp_path)
     program = tmp_path / "hvgui"

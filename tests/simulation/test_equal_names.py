@@ -10,7 +10,7 @@ import pytest
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.simulation import RefusedError, WrongRequestError
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from realistic_inventory import realistic_inventory, write_realistic_inventory
 from round_trip import assert_runbook_matches_lab
 
@@ -83,7 +83,7 @@ def test_command_line_takes_the_id(lab: Lab, tmp_path: Path, capsys: pytest.Capt
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("deletes", [False, True])
-def test_runbook_changes_only_one_of_them(deletes: bool, tmp_path: Path, real: StandInCluster) -> None:
+def test_runbook_changes_only_one_of_them(deletes: bool, tmp_path: Path, real: MockCluster) -> None:
     content = realistic_inventory()
     entries = [entry for entry in content["vms"] if entry["Name"] == "TEST"]
     for number, entry in enumerate(entries, start=1):

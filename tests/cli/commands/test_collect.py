@@ -1,4 +1,4 @@
-"""`hvgui collect` with a stand-in for PowerShell, and `hvgui inventory` on its output."""
+"""`hvgui collect` with a mock for PowerShell, and `hvgui inventory` on its output."""
 
 from __future__ import annotations
 
@@ -15,18 +15,18 @@ from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell")
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell")
 
 
 @pytest.fixture
 def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A working folder, and a PowerShell stand-in that returns the small business cluster."""
+    """A working folder, and a PowerShell mock that returns the small business cluster."""
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin" / "cluster.json").write_text(json.dumps(inventory_of(sample("small-business"))), encoding="utf-8")
-    stand_in = tmp_path / "bin" / "powershell"
+    mock_program = tmp_path / "bin" / "powershell"
     copied = f'cp "{tmp_path}/bin/cluster.json" "$2"; echo "$*" > "{tmp_path}/arguments"'
-    stand_in.write_text(f'#!/bin/sh\nwhile [ "$1" != -OutFile ]; do shift; done\n{copied}\n', encoding="utf-8")
-    stand_in.chmod(0o755)
+    mock_program.write_text(f'#!/bin/sh\nwhile [ "$1" != -OutFile ]; do shift; done\n{copied}\n', encoding="utf-8")
+    mock_program.chmod(0o755)
     monkeypatch.setenv("PATH", f"{tmp_path / 'bin'}:/usr/bin:/bin")
     monkeypatch.chdir(tmp_path)
     return tmp_path

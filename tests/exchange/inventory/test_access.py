@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from collected_inventories import sound_inventory, without_a_row
-from collector_runs import COLLECTOR, STAND_INS, needs_powershell, run
+from collector_runs import COLLECTOR, MOCKS, needs_powershell, run
 from hvgui.cli import main
 from hvgui.cli.commands import inventory as inventory_command
 from hvgui.cluster.cluster import Cluster
@@ -42,7 +42,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     barriers = [barrier.value for barrier in AccessBarrier]
     names = ", ".join(f"'{name}'" for name in (*barriers, *DENIALS))
     ended = run(
-        f". '{STAND_INS.with_name('barrier_stand_ins.ps1')}'\n"
+        f". '{MOCKS.with_name('barrier_mocks.ps1')}'\n"
         f"foreach ($global:Barrier in {names}) {{\n"
         "    $global:Calls = @()\n"
         f"    & '{COLLECTOR}' -Cluster OFFICE -OutFile ('{folder}/' + $Barrier + '.json') -SampleSeconds 1\n"
@@ -65,7 +65,7 @@ def test_barrier_gives_one_message_with_its_cure(barrier: AccessBarrier, folder:
     inventory = json.loads(path.read_bytes())
     assert without_a_row(inventory) == set()
     others = [problem["where"] for problem in inventory["problems"] if "cause" not in problem]
-    # These stand-ins have no counters, and can't tell of two disk files.
+    # These mocks have no counters, and can't tell of two disk files.
     assert [where for where in others if not where.endswith(("counters", "gone.vhdx", "old.vhd"))] == []
 
 

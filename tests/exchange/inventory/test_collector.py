@@ -1,4 +1,4 @@
-"""Running the collector from hvgui, with a stand-in for PowerShell: the user sees its progress and errors."""
+"""Running the collector from hvgui, with a mock for PowerShell: the user sees its progress and errors."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ import pytest
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, collect, collector_command_line
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell")
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell")
 AS_WRITTEN = '{"format": "hvgui-inventory", "version": 1, "nodes": [{"Name": "HV1"}]}'
 
 
 @pytest.fixture
-def stand_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+def mock_program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A folder at the front of the path with a fake `powershell`, whose script each test writes."""
     folder = tmp_path / "bin"
     folder.mkdir()
@@ -24,30 +24,32 @@ def stand_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return folder / "powershell"
 
 
-def set_script(stand_in: Path, *lines: str) -> None:
+def set_script(mock_program: Path, *lines: str) -> None:
     """`$out` is the output file."""
     find = 'args="$*"; while [ "$1" != "-OutFile" ]; do shift; done; out="$2"'
-    stand_in.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
-    stand_in.chmod(stand_in.stat().st_mode | stat.S_IXUSR)
+    mock_program.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
+    mock_program.chmod(mock_program.stat().st_mode | stat.S_IXUSR)
 
 
-def test_modules_of_powershell_7_are_not_passed_on(stand_in: Path, tmp_path: Path, monkeypatch) -> None:
+def test_modules_of_powershell_7_are_not_passed_on(mock_program: Path, tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setenv("PSModulePath", "modules of 7")
-    set_script(stand_in, 'echo "[$PSModulePath]" > "$out"')
+    set_script(mock_program, 'echo "[$PSModulePath]" > "$out"')
     collect("OFFICE", tmp_path / "our.json", lambda _: None)
     assert (tmp_path / "our.json").read_text() == "[]\n"
 
 
-def test_inventory_does_not_keep_the_rights_that_it_had_in_the_temporary_folder(stand_in: Path, tmp_path: Path) -> None:
-    set_script(stand_in, 'echo "{}" > "$out"', 'chmod 400 "$out"')
+def test_inventory_does_not_keep_the_rights_that_it_had_in_the_temporary_folder(
+    mock_program: Path, tmp_path: Path
+) -> None:
+    set_script(mock_program, 'echo "{}" > "$out"', 'chmod 400 "$out"')
     collect("OFFICE", tmp_path / "our.json", lambda _: None)
     (tmp_path / "usual").touch()
     assert (tmp_path / "our.json").stat().st_mode == (tmp_path / "usual").stat().st_mode
 
 
-def test_collecting_writes_the_file_and_reports_progress_by_node(stand_in: Path, tmp_path: Path) -> None:
+def test_collecting_writes_the_file_and_reports_progress_by_node(mock_program: Path, tmp_path: Path) -> None:
     set_script(
-        stand_in,
+        mock_program,
         "echo 'Collecting the inventory of OFFICE: 2 nodes'",
         "echo '  HV1 (1 of 2): 12 VMs'",
         f'echo "$args" > {tmp_path}/arguments',
@@ -63,23 +65,23 @@ def test_collecting_writes_the_file_and_reports_progress_by_node(stand_in: Path,
     assert " -Cluster OFFICE -OutFile " in arguments
 
 
-def test_options_are_passed_on_and_the_sample_reports_its_seconds(stand_in: Path, tmp_path: Path) -> None:
-    set_script(stand_in, "echo '  Measuring the load (30 of 600 seconds)'", 'echo "$args" > "$out"')
+def test_options_are_passed_on_and_the_sample_reports_its_seconds(mock_program: Path, tmp_path: Path) -> None:
+    set_script(mock_program, "echo '  Measuring the load (30 of 600 seconds)'", 'echo "$args" > "$out"')
     steps: list[CollectorStep] = []
     collect("OFFICE", tmp_path / "our.json", steps.append, CollectorOptions(600, reads_history=False))
     assert steps[-1] == CollectorStep(30, 600, "Measuring the load (30 of 600 seconds)")
     assert (tmp_path / "our.json").read_text().endswith(" -SampleSeconds 600 -WithoutHistory\n")
 
 
-def test_collector_is_stopped_when_it_makes_no_progress(stand_in: Path, tmp_path: Path, monkeypatch) -> None:
+def test_collector_is_stopped_when_it_makes_no_progress(mock_program: Path, tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setattr("hvgui.exchange.inventory.collector._MOST_QUIET_POLLS", 0)
-    set_script(stand_in, "sleep 60", 'echo "{}" > "$out"')
+    set_script(mock_program, "sleep 60", 'echo "{}" > "$out"')
     with pytest.raises(InventoryError, match="without progress"):
         collect("OFFICE", tmp_path / "our.json", lambda _: None)
 
 
-def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None:
-    set_script(stand_in, "echo '  HV1 (1 of 9): 12 VMs'", f"(sleep 60; touch {tmp_path}/late) & wait")
+def test_cancel_ends_all_child_processes(mock_program: Path, tmp_path: Path) -> None:
+    set_script(mock_program, "echo '  HV1 (1 of 9): 12 VMs'", f"(sleep 60; touch {tmp_path}/late) & wait")
 
     def told(step: CollectorStep) -> None:
         if step.done:
@@ -128,8 +130,10 @@ def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None
         (("exit 0",), "PowerShell exited with code 0 without writing an inventory."),
     ],
 )
-def test_each_failure_gives_a_clear_error(lines: tuple[str, ...], reason: str, stand_in: Path, tmp_path: Path) -> None:
-    set_script(stand_in, *lines)
+def test_each_failure_gives_a_clear_error(
+    lines: tuple[str, ...], reason: str, mock_program: Path, tmp_path: Path
+) -> None:
+    set_script(mock_program, *lines)
     with pytest.raises(InventoryError) as refused:
         collect("OFFICE", tmp_path / "our.json", lambda _: None)
     assert str(refused.value).startswith("Can't read OFFICE")
@@ -137,7 +141,7 @@ def test_each_failure_gives_a_clear_error(lines: tuple[str, ...], reason: str, s
     assert not (tmp_path / "our.json").exists()
 
 
-@pytest.mark.usefixtures("stand_in")
+@pytest.mark.usefixtures("mock_program")
 def test_missing_powershell_shows_the_command_to_run(tmp_path: Path) -> None:
     with pytest.raises(InventoryError, match="Windows PowerShell isn't available") as refused:
         collect("OFFICE", tmp_path / "our.json", lambda _: None)
@@ -145,8 +149,8 @@ def test_missing_powershell_shows_the_command_to_run(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["-Force", "a; rm", "a b", "$x", "O'FICE", "a\nb", "", "x" * 300])
-def test_invalid_name_is_never_passed_to_powershell(name: str, stand_in: Path, tmp_path: Path) -> None:
-    set_script(stand_in, f"touch {tmp_path}/called")
+def test_invalid_name_is_never_passed_to_powershell(name: str, mock_program: Path, tmp_path: Path) -> None:
+    set_script(mock_program, f"touch {tmp_path}/called")
     with pytest.raises(InventoryError):
         collect(name, tmp_path / "our.json", lambda _: None)
     assert not (tmp_path / "called").exists()

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from collector_runs import COLLECTOR, STAND_INS, module, needs_powershell, run
+from collector_runs import COLLECTOR, MOCKS, module, needs_powershell, run
 
 pytestmark = [needs_powershell, pytest.mark.thorough]
 ONLY_FULL_NAMES = """
@@ -43,18 +43,18 @@ def test_commands_of_another_vendor_are_not_used(tmp_path: Path) -> None:
     module(tmp_path / "Hyper-V", "Get-V*")
     # An alias wins over every module, whichever is loaded last.
     other = "function Deny { throw 'Connect first.' }; 'Get-Cluster', 'Get-VM' | ForEach-Object { Set-Alias $_ Deny }"
-    inventory = collect(tmp_path, f". '{STAND_INS}'; {other}", PSModulePath=str(tmp_path))
+    inventory = collect(tmp_path, f". '{MOCKS}'; {other}", PSModulePath=str(tmp_path))
     assert [vm["Name"] for vm in inventory["vms"]] == ["WEB01", "OLD01"]
 
 
 @pytest.mark.release
 def test_entered_name_stays_the_address_and_nodes_get_their_domain(tmp_path: Path) -> None:
-    inventory = collect(tmp_path, f". '{STAND_INS}'; {ONLY_FULL_NAMES}")
+    inventory = collect(tmp_path, f". '{MOCKS}'; {ONLY_FULL_NAMES}")
     assert [(vm["ComputerName"], vm["Name"]) for vm in inventory["vms"]] == [("HV1", "WEB01"), ("HV2", "OLD01")]
 
 
 def test_parent_in_use_and_failing_property_keep_windows_reason(tmp_path: Path) -> None:
-    inventory = collect(tmp_path, f". '{STAND_INS}'; {UNREADABLE}")
+    inventory = collect(tmp_path, f". '{MOCKS}'; {UNREADABLE}")
     problems = {problem["where"]: problem for problem in inventory["problems"]}
     assert "MissingParent" not in json.dumps(inventory)
     parent = problems["HV1: WEB01: parent disks"]

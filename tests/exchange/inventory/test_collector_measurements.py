@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from collected_inventories import without_a_row
-from collector_runs import COLLECTOR, MEASURED_STAND_INS, STAND_INS, module, needs_powershell, run, run_with
+from collector_runs import COLLECTOR, MEASURED_MOCKS, MOCKS, module, needs_powershell, run, run_with
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
@@ -23,9 +23,9 @@ GERMAN = "[cultureinfo]::CurrentCulture = [cultureinfo]::CurrentUICulture = 'de-
 KESSEL, STAND, TWIN, OTHER_TWIN, KEYS = (f"b7e1c0de-0001-4000-8000-00000000000{number}" for number in range(1, 6))
 
 
-def collect(folder: Path, arguments: str, stand_ins: Path = MEASURED_STAND_INS, **environment: str) -> tuple[str, Any]:
+def collect(folder: Path, arguments: str, mocks: Path = MEASURED_MOCKS, **environment: str) -> tuple[str, Any]:
     """Return what the collector prints, and its inventory, which is plant.json in the folder."""
-    command = f". '{stand_ins}'; {GERMAN}; & '{COLLECTOR}' -OutFile '{folder}/plant.json' {arguments}"
+    command = f". '{mocks}'; {GERMAN}; & '{COLLECTOR}' -OutFile '{folder}/plant.json' {arguments}"
     ended = run(command, TZ="America/New_York", **environment)
     assert (ended.returncode, ended.stderr) == (0, "")
     return ended.stdout, json.loads((folder / "plant.json").read_bytes())
@@ -216,12 +216,12 @@ def test_each_part_fails_alone_and_a_hanging_node_is_given_up(tmp_path: Path) ->
     """With modules on the path, the nodes are queried in parallel sessions, which have time limits."""
     # No module can replace PowerShell's own commands in those sessions, so this copy calls them by other names.
     script = tmp_path / "collector.ps1"
-    script.write_text(COLLECTOR.read_text(encoding="ascii").replace("Invoke-Command ", "Invoke-StandIn "))
-    script.write_text(script.read_text().replace("New-Object -ComObject", "New-StandIn -ComObject"))
-    renamed = "Set-Item Function:Invoke-StandIn ${function:Invoke-Command}\n"
-    renamed += "Set-Item Function:New-StandIn ${function:New-Object}"
-    exported = "Get-Cluster, Get-WmiObject, Invoke-StandIn, New-StandIn, Get-*"
-    module(tmp_path / "Plant" / "1.0", exported, "1.0", renamed, MEASURED_STAND_INS)
+    script.write_text(COLLECTOR.read_text(encoding="ascii").replace("Invoke-Command ", "Invoke-Mock "))
+    script.write_text(script.read_text().replace("New-Object -ComObject", "New-Mock -ComObject"))
+    renamed = "Set-Item Function:Invoke-Mock ${function:Invoke-Command}\n"
+    renamed += "Set-Item Function:New-Mock ${function:New-Object}"
+    exported = "Get-Cluster, Get-WmiObject, Invoke-Mock, New-Mock, Get-*"
+    module(tmp_path / "Plant" / "1.0", exported, "1.0", renamed, MEASURED_MOCKS)
     # One module has them all, because they share their state.
     for name in MODULES:
         script.write_text(script.read_text().replace(f"{name}\\", "Plant\\"))
@@ -283,7 +283,7 @@ def test_missing_history_is_one_problem_unless_the_cluster_keeps_none(tmp_path: 
         f"$env:{name} = '{value}'; & '{COLLECTOR}' -OutFile '{tmp_path}/{row}.json' -SampleSeconds 0; $env:{name} = ''"
         for row, (name, value) in enumerate(cases)
     )
-    assert run("; ".join((f". '{MEASURED_STAND_INS}'", *commands))).stderr == ""
+    assert run("; ".join((f". '{MEASURED_MOCKS}'", *commands))).stderr == ""
     for row, messages in enumerate(cases.values()):
         found = json.loads((tmp_path / f"{row}.json").read_bytes())
         assert [one["message"] for one in found["problems"]] == messages
@@ -295,7 +295,7 @@ def test_missing_history_is_one_problem_unless_the_cluster_keeps_none(tmp_path: 
 def test_old_node_is_not_asked_for_what_it_never_had(tmp_path: Path) -> None:
     """HV2 of OFFICE runs 2008 R2. No node has counters, and this computer's time zone stands in for theirs."""
     failing = tmp_path / "failing.ps1"
-    failing.write_text(f". '{STAND_INS}'\nfunction Test-Fault($Node) {{ $Node -eq 'HV2' }}\n")
+    failing.write_text(f". '{MOCKS}'\nfunction Test-Fault($Node) {{ $Node -eq 'HV2' }}\n")
     _, found = collect(tmp_path, "-SampleSeconds 1", failing)
     assert [one["where"] for one in found["problems"] if "HV2" in one["where"]] == ["HV2: host counters"]
     if sys.platform != "win32":  # Windows ignores TZ.

@@ -10,7 +10,7 @@ import pytest
 
 from collected_inventories import without_a_row
 from collector_runs import COLLECTOR, needs_powershell, run
-from host_stand_ins import HOST_STAND_INS, host_modules, host_variables, protocols_used
+from host_mocks import HOST_MOCKS, host_modules, host_variables, protocols_used
 from hvgui.cluster.records.gaps import GapCause
 from hvgui.exchange.inventory.collector import ReadingObstacle, script_error
 from one_host import desktop, host_record, server
@@ -64,7 +64,7 @@ def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Has a folder for each case, with the exit code and perhaps an inventory. One PowerShell runs them all."""
     folder = tmp_path_factory.mktemp("hosts")
     cases = READ | {"one-vm": ONE_VM} | {name: case for name, (case, _) in STOPPED.items()}
-    lines = [f". '{HOST_STAND_INS}'"]
+    lines = [f". '{HOST_MOCKS}'"]
     # The function stays defined, so these come last.
     for name, case in sorted(cases.items(), key=lambda item: item[1].cluster_error):
         variables = host_variables(folder / name, case.inventory, case.condition, case.at)

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from collected_inventories import without_a_row
-from collector_runs import COLLECTOR, STAND_INS, module, needs_powershell, run
+from collector_runs import COLLECTOR, MOCKS, module, needs_powershell, run
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.records.gaps import BadState
@@ -150,8 +150,8 @@ QUICK = "-SampleSeconds 0 -WithoutHistory"
 
 
 def collect(cluster: str, path: Path) -> subprocess.CompletedProcess[str]:
-    """Run the collector against the stand-ins, without contacting another computer."""
-    return run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster {cluster} -OutFile '{path}' {QUICK}; exit $LASTEXITCODE")
+    """Run the collector against the mocks, without contacting another computer."""
+    return run(f". '{MOCKS}'; & '{COLLECTOR}' -Cluster {cluster} -OutFile '{path}' {QUICK}; exit $LASTEXITCODE")
 
 
 @pytest.fixture(scope="module")
@@ -214,7 +214,7 @@ function Get-ClusterResource {
 @pytest.mark.release
 def test_collector_reads_what_a_vm_needs_of_a_node_and_no_key(tmp_path: Path) -> None:
     path = tmp_path / "office.json"
-    run(f". '{STAND_INS}'; {WITH_TPM}; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}")
+    run(f". '{MOCKS}'; {WITH_TPM}; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}")
     inventory: Any = json.loads(path.read_bytes())
     vm, host = inventory["vms"][0], inventory["hosts"][0]
     assert vm["TpmGuardians"] == [{"EncryptionCertificate": "E1", "SigningCertificate": "51"}]
@@ -334,9 +334,7 @@ def test_output_describes_the_cluster(collected: tuple[str, Path]) -> None:
 @pytest.mark.release
 def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broken_vm(tmp_path: Path) -> None:
     path = tmp_path / "more.json"
-    ended = run(
-        f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0", OFFICE_MORE="yes"
-    )
+    ended = run(f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0", OFFICE_MORE="yes")
     assert (ended.returncode, ended.stderr) == (0, "")
     found = read_inventory(path)
     web, broken, copy, old = found.record.vms
@@ -374,7 +372,7 @@ def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broke
 @pytest.mark.release
 def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
     path = tmp_path / "pool.json"
-    ended = run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}", OFFICE_POOL="yes")
+    ended = run(f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' {QUICK}", OFFICE_POOL="yes")
     assert (ended.returncode, ended.stderr) == (0, "")
     assert ended.stdout.splitlines()[4].endswith("6 failed queries)")
     record = read_inventory(path).record
@@ -395,7 +393,7 @@ def test_pool_is_read_with_its_drives_tiers_and_jobs(tmp_path: Path) -> None:
 @pytest.mark.release
 def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
     path = tmp_path / "recent.json"
-    command = f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutHistory"
+    command = f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutHistory"
     assert run(command, OFFICE_RECENT="yes").stderr == ""
     inventory = json.loads(path.read_bytes())
     assert without_a_row(inventory) == set()
@@ -414,7 +412,7 @@ def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
 @pytest.mark.release
 def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
     path = tmp_path / "neglected.json"
-    command = f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0"
+    command = f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0"
     # Windows can't build the texts of its events either, which must not cost a log.
     assert run(command, OFFICE_NEGLECTED="yes", OFFICE_TEXTLESS="yes").stderr == ""
     inventory = json.loads(path.read_bytes())
@@ -446,7 +444,7 @@ def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
 @pytest.mark.release
 def test_switch_omits_the_messages_of_events(tmp_path: Path) -> None:
     path = tmp_path / "without.json"
-    command = f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutMessages"
+    command = f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutMessages"
     assert run(command, OFFICE_NEGLECTED="yes").stderr == ""
     events = [event for log in json.loads(path.read_bytes())["incidentLogs"] for event in log["Events"]]
     assert [(event["Id"], "Message" in event) for event in events] == [(1135, False)]
@@ -459,7 +457,7 @@ def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> N
     """With real modules on the path, each node is queried in a separate session."""
     module(tmp_path / "FailoverClusters", "Get-Cluster*")
     module(tmp_path / "Wmi" / "1.0", "Get-WmiObject", "1.0")
-    # No stand-in answers for a share in another session, so nothing may be stored on one.
+    # No mock answers for a share in another session, so nothing may be stored on one.
     lacks = "Remove-Item Function:Get-VM*Gpu, Function:Get-VM*Device; $env:OFFICE_WITHOUT_SHARES = 'yes'"
     module(tmp_path / "Hyper-V" / "1.1", "Get-V*", "1.1", lacks)
     refuses = "function Get-VM { throw 'This version of the module can not manage the server.' }"
@@ -498,7 +496,7 @@ def test_collector_exits_with_a_clear_error_without_access(
 def test_constrained_language_is_named_here_and_on_a_node(tmp_path: Path) -> None:
     refuses = "if ($ScriptBlock -match 'LanguageMode') { 'ConstrainedLanguage' } else { throw 'Nur Kerntypen.' }"
     ended = run(
-        f". '{STAND_INS}'; function Invoke-Command($ComputerName, $ScriptBlock, $ArgumentList) {{ {refuses} }}\n"
+        f". '{MOCKS}'; function Invoke-Command($ComputerName, $ScriptBlock, $ArgumentList) {{ {refuses} }}\n"
         f"& '{COLLECTOR}' -OutFile '{tmp_path}/office.json' -SampleSeconds 0\n"
         f"$ExecutionContext.SessionState.LanguageMode = 'ConstrainedLanguage'; & '{COLLECTOR}'; exit $LASTEXITCODE"
     )
@@ -524,7 +522,7 @@ def test_properties_of_2022_are_not_asked_of_2019(tmp_path: Path) -> None:
         "New-Part $VM @{ Count = 4 } | ForEach-Object { Add-Failing $_ CompatibilityForMigrationMode } }"
     )
     collecting = f"& '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0 -WithoutHistory"
-    assert run(f". '{STAND_INS}'; {newer_tools}; {collecting}").stderr == ""
+    assert run(f". '{MOCKS}'; {newer_tools}; {collecting}").stderr == ""
     inventory = json.loads(path.read_bytes())
     assert [problem for problem in inventory["problems"] if problem["where"].startswith("property")] == []
     assert "MaximumParallelMigrations" not in inventory["cluster"]

@@ -7,8 +7,8 @@ from msgspec.structs import replace
 
 from disk_cases import Grove, forget_hardware
 from hvgui.cluster.records.storage import DiskKind
+from mock_state import differences
 from runbook_labs import rehearsed
-from stand_in_state import differences
 
 VOLUME1 = "C:\\ClusterStorage\\Volume1"
 NEW_FILE = f"{VOLUME1}\\ERP\\data.vhdx"

@@ -10,11 +10,11 @@ from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.network.cluster_networks import SetNetworkRole
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
+from mock_cluster import MockCluster, Pasted
+from mock_state import state_of
 from pasted_text import copied
-from powershell_stand_ins import Pasted, StandInCluster
 from runbook_cases import Case
 from runbook_labs import lab_after
-from stand_in_state import state_of
 
 _DELETE = RemoveSwitch("Migration")
 _FOR_STORAGE = SetNetworkRole(MIGRATION, NetworkRole.NONE)
@@ -41,7 +41,7 @@ def _cluster(case: Case) -> Cluster:
     return lab_after(case.record(), case.given).world.cluster
 
 
-def _pasted(real: StandInCluster, case: Case, address: str, ignored: str = "", **quirks: str) -> Pasted:
+def _pasted(real: MockCluster, case: Case, address: str, ignored: str = "", **quirks: str) -> Pasted:
     """Only the last node has the address."""
     cluster = _cluster(case)
     text = copied(cluster, case.request).replace("$Ignore = @()", f"$Ignore = @({ignored})")
@@ -59,14 +59,14 @@ def test_lab_warns_and_does_not_refuse(name: str) -> None:
 
 @pytest.mark.quick_cases("delete")
 @pytest.mark.parametrize("name", _CASES)
-def test_script_changes_no_node_if_one_would_lose_its_address(name: str, real: StandInCluster) -> None:
+def test_script_changes_no_node_if_one_would_lose_its_address(name: str, real: MockCluster) -> None:
     run = _pasted(real, _CASES[name], "192.0.2.3")
     assert bool(run.commands) == (name in _HARMLESS), run.errors
     assert ("can cut NODE3 off the network" in "".join(run.errors)) == (name in _RISKY)
 
 
 @pytest.mark.thorough
-def test_link_local_and_accepted_addresses_pass_and_unknown_ones_do_not(real: StandInCluster) -> None:
+def test_link_local_and_accepted_addresses_pass_and_unknown_ones_do_not(real: MockCluster) -> None:
     case = _RISKY["delete"]
     assert _pasted(real, case, "169.254.1.2").errors == []
     assert _pasted(real, case, "192.0.2.3", "'Migration'").errors == []

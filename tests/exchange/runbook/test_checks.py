@@ -49,9 +49,9 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.settings import SetDvdDrive, SetNotes, SetStartOrder
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
-from powershell_stand_ins import Run, StandInCluster
+from mock_cluster import MockCluster, Run
+from mock_state import differences, vm_state
 from runbook_labs import ALONE_OFF, LOOSE, NAME, OFF, RUNS, Rehearsed, machine, record_of, rehearsed
-from stand_in_state import differences, vm_state
 from storage_labs import SPARE, VOLUME1
 
 ID = "00000000-0000-0000-0000-0000000000aa"
@@ -61,7 +61,7 @@ CHECKPOINT = "$vm = $Real.vms[1]; $b = @{ SnapshotName = 'Backup' }; & $Commands
 """Give DB01 a checkpoint that isn't in the lab."""
 
 
-def start(real: StandInCluster, found: Rehearsed, first: str = "", ignore: str = "", **quirks: Any) -> Run:
+def start(real: MockCluster, found: Rehearsed, first: str = "", ignore: str = "", **quirks: Any) -> Run:
     """Run a rehearsal's script on a cluster that the PowerShell in `first` has changed."""
     real.begin(found.before, found.script, found.profile, **quirks)
     real.do(f"$global:RunsOn = 'PC'; {first}")
@@ -83,7 +83,7 @@ def night() -> Rehearsed:
 
 
 @pytest.mark.thorough
-def test_checkpoint_without_a_name_is_found_by_later_steps(real: StandInCluster) -> None:
+def test_checkpoint_without_a_name_is_found_by_later_steps(real: MockCluster) -> None:
     found = lab(TakeSnapshot(OFF), SetNotes(OFF, "new"), ApplySnapshot(OFF, 1, True), DeleteSnapshot(OFF, 2))
     assert start(real, found).code == 0
     assert differences(real.state(), found.after) == {}
@@ -107,7 +107,7 @@ def test_checkpoint_without_a_name_is_found_by_later_steps(real: StandInCluster)
     ids=lambda one: type(one).__name__,
 )
 def test_lookup_that_finds_none_or_several_changes_nothing(
-    request_: Request, first: str, sentence: str, real: StandInCluster
+    request_: Request, first: str, sentence: str, real: MockCluster
 ) -> None:
     run = start(real, lab(request_, given=(TakeSnapshot(OFF, "Backup"),)), first)
     assert (run.code, run.commands) == (1, [])
@@ -115,7 +115,7 @@ def test_lookup_that_finds_none_or_several_changes_nothing(
 
 
 @pytest.mark.thorough
-def test_role_is_found_by_the_id_of_its_vm(real: StandInCluster) -> None:
+def test_role_is_found_by_the_id_of_its_vm(real: MockCluster) -> None:
     swap = "$Real.vms[1].role.Name, $Real.vms[0].role.Name = $Real.vms[0].role.Name, 'Renamed'"
     assert start(real, lab(LiveMigrate(RUNS, NODE3)), swap).code == 0
     assert [vm["ComputerName"] for vm in real.state()["vms"][:2]] == ["NODE3", "NODE2"]
@@ -125,14 +125,14 @@ def test_role_is_found_by_the_id_of_its_vm(real: StandInCluster) -> None:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("other", ["", "D:\\setup.iso", "\\\\files\\iso\\tools.iso"])
-def test_eject_finds_its_drives_by_their_disc(other: str, real: StandInCluster) -> None:
+def test_eject_finds_its_drives_by_their_disc(other: str, real: MockCluster) -> None:
     found = lab(SetDvdDrive(RUNS), given=(SetDvdDrive(RUNS, "D:\\setup.iso"),))
     assert start(real, found, f"$Real.vms[0].dvds += @{{ slot = 'IDE 1:1'; disc = '{other}' }}").code == 0
     vm = real.state()["vms"][0]
     assert [drive["disc"] for drive in vm["dvds"]] == ["", other.replace("D:\\setup.iso", "")]
 
 
-def test_step_keeps_what_a_role_has_got_since_the_reading(real: StandInCluster) -> None:
+def test_step_keeps_what_a_role_has_got_since_the_reading(real: MockCluster) -> None:
     found = lab(SetFailoverPolicy(RUNS, anti_affinity=("DC",)), SetOwners(RUNS, (NODE2,)))
     since = "$r = $Real.vms[0].role; $r.Priority, $r.AntiAffinityClassNames, $r.preferred = 3000, @('T0'), @('NODE3')"
     assert start(real, found, since).code == 0
@@ -146,14 +146,14 @@ def test_request_that_changes_nothing_is_no_step() -> None:
     assert (len(runbook.steps), len(runbook.left_out)) == (1, 2)
 
 
-def test_property_that_is_an_enumeration_is_compared_by_its_number(real: StandInCluster) -> None:
+def test_property_that_is_an_enumeration_is_compared_by_its_number(real: MockCluster) -> None:
     found = lab(SetAutoBalancer(level=BalancerLevel.HIGH))
     for day, code in (("Wednesday", 0), ("Monday", 1)):
         first = f"$Real.cluster.AutoBalancerLevel = [DayOfWeek] '{day}'"
         assert start(real, found, first, ignores="assignment").code == code
 
 
-def test_vm_without_a_real_id_must_be_the_only_one_of_its_name(real: StandInCluster) -> None:
+def test_vm_without_a_real_id_must_be_the_only_one_of_its_name(real: MockCluster) -> None:
     run = start(real, rehearsed(record_of(collected=""), StartVm(ALONE_OFF)), "$Real.vms[2].Name = 'TEST02'")
     assert (run.code, run.commands) == (1, [])
 
@@ -163,7 +163,7 @@ def test_setting_that_was_changed_during_a_migration_is_checked_by_its_own_step(
     assert ["moved" in "".join(step.after) for step in found.runbook.steps] == [False, True]
 
 
-def test_checkpoints_that_are_deleted_at_one_moment_are_merged_one_after_the_other(real: StandInCluster) -> None:
+def test_checkpoints_that_are_deleted_at_one_moment_are_merged_one_after_the_other(real: MockCluster) -> None:
     given = (TakeSnapshot(RUNS, "first"), TakeSnapshot(RUNS, "second"))
     requests = (DeleteSnapshot(RUNS, 1), DeleteSnapshot(RUNS, 2), TakeSnapshot(RUNS))
     found = rehearsed(record_of(), *requests, given=given, waits=False)
@@ -179,12 +179,12 @@ def test_checkpoints_that_are_deleted_at_one_moment_are_merged_one_after_the_oth
 @pytest.mark.parametrize(
     "later", [ExpandDisk(RUNS, (Controller.SCSI, 0, 0), 5 * GIB), LiveMigrate(RUNS, NODE2), DrainNode(NODE1)]
 )
-def test_merge_is_awaited_whoever_began_it(later: Request, real: StandInCluster) -> None:
+def test_merge_is_awaited_whoever_began_it(later: Request, real: MockCluster) -> None:
     run = start(real, lab(later), "$Real.vms[0].layer, $Real.vms[0].merging = 1, ($Real.seconds + 1200)")
     assert (run.code, real.state()["harm"], "Waiting: Hyper-V is merging" in run.said) == (0, [], True), run.said
 
 
-def test_vm_is_not_moved_during_a_backup_that_began_after_the_reading(real: StandInCluster) -> None:
+def test_vm_is_not_moved_during_a_backup_that_began_after_the_reading(real: MockCluster) -> None:
     run = start(real, lab(LiveMigrate(RUNS, NODE2)), "$Real.vms[0].backingUp = $true")
     assert run.code != 0
     assert f"{NAME} is being backed up" in run.said
@@ -192,7 +192,7 @@ def test_vm_is_not_moved_during_a_backup_that_began_after_the_reading(real: Stan
 
 
 @pytest.mark.thorough
-def test_merges_that_have_to_wait_are_checked_and_timed_one_after_the_other(real: StandInCluster) -> None:
+def test_merges_that_have_to_wait_are_checked_and_timed_one_after_the_other(real: MockCluster) -> None:
     given = (TakeSnapshot(RUNS, "first"), TakeSnapshot(RUNS, "second"))
     requests = (MoveCoordinator(VOLUME1, NODE3), DeleteSnapshot(RUNS, 1), DeleteSnapshot(RUNS, 2))
     found = rehearsed(record_of(), *requests, given=given, waits=False)
@@ -214,7 +214,7 @@ def test_step_is_not_forecast_with_the_move_of_another() -> None:
     assert [len(step.forecast.moves) for step in found.runbook.steps] == [1, 1]
 
 
-def test_vm_that_has_moved_since_the_reading_stops_only_steps_that_depend_on_its_node(real: StandInCluster) -> None:
+def test_vm_that_has_moved_since_the_reading_stops_only_steps_that_depend_on_its_node(real: MockCluster) -> None:
     moved = "$Real.vms[0].ComputerName = 'NODE2'"
     found = lab(SetNotes(RUNS, "new"), TakeSnapshot(RUNS), ShutDownVm(RUNS))
     assert (start(real, found, moved).code, list(differences(real.state(), found.after))) == (
@@ -229,7 +229,7 @@ def test_vm_that_has_moved_since_the_reading_stops_only_steps_that_depend_on_its
 
 
 @pytest.mark.thorough
-def test_node_that_is_drained_by_hand_is_checked_like_any_other(real: StandInCluster) -> None:
+def test_node_that_is_drained_by_hand_is_checked_like_any_other(real: MockCluster) -> None:
     found = lab(InstallUpdates(NODE1, ("KB1",)), LiveMigrate(RUNS, NODE3))
     assert start(real, found, byHand="$Real.vms[0].ComputerName = 'NODE2'").code == 0
     assert "failed: NODE1 is Paused" in start(real, found, byHand="$Real.nodes.NODE1.State = 'Paused'").said
@@ -237,7 +237,7 @@ def test_node_that_is_drained_by_hand_is_checked_like_any_other(real: StandInClu
     assert (run.commands, re.findall(r"Preflight failed \((\w+)", run.said)) == ([], ["Witness", "Drains"])
 
 
-def test_preview_changes_nothing(night: Rehearsed, real: StandInCluster) -> None:
+def test_preview_changes_nothing(night: Rehearsed, real: MockCluster) -> None:
     real.begin(night.before, night.script, night.profile)
     run = real.run(WhatIf=True)
     assert (run.code, run.commands, real.state()["notes"], real.state()["transcript"]) == (0, [], {}, "")
@@ -246,7 +246,7 @@ def test_preview_changes_nothing(night: Rehearsed, real: StandInCluster) -> None
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("repairs", [1, 3], ids=["unhealthy disk", "running job"])
-def test_next_node_waits_for_the_repair_of_a_pool(repairs: int, night: Rehearsed, real: StandInCluster) -> None:
+def test_next_node_waits_for_the_repair_of_a_pool(repairs: int, night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "$Real.cluster.S2DEnabled = 1", "Settings", repairs=repairs)
     assert (run.code, run.commands, real.state()["harm"]) == (0, [DRAIN, RESTART, RESUME] * 2, [])
     assert "Waiting: The health of the virtual disk Volume1 is 'Warning'." in run.said
@@ -254,20 +254,20 @@ def test_next_node_waits_for_the_repair_of_a_pool(repairs: int, night: Rehearsed
 
 
 @pytest.mark.thorough
-def test_repair_that_never_ends_stops_the_script(night: Rehearsed, real: StandInCluster) -> None:
+def test_repair_that_never_ends_stops_the_script(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "$Real.cluster.S2DEnabled = 1", "Settings", repairs=1000)
     assert (run.code, run.commands) == (1, [DRAIN, RESTART, RESUME])
     assert "Step 4 failed: The storage job Repair is Running." in run.said
 
 
-def test_powershell_7_is_refused_with_the_line_to_use(night: Rehearsed, real: StandInCluster) -> None:
+def test_powershell_7_is_refused_with_the_line_to_use(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "$PSVersionTable.PSVersion = [version] '7.6'")
     assert (run.code, run.commands) == (1, [])
     assert 'powershell.exe -ExecutionPolicy Bypass -File "' in run.said
 
 
 @pytest.mark.thorough
-def test_node_with_a_vm_is_not_restarted_when_objects_are_deserialized(real: StandInCluster) -> None:
+def test_node_with_a_vm_is_not_restarted_when_objects_are_deserialized(real: MockCluster) -> None:
     found = lab(
         PatchNodes((NODE1,), offline_seconds=1.0, failback=False), given=(SetQuorum(QuorumModel.NODE_MAJORITY),)
     )
@@ -289,16 +289,14 @@ def test_node_with_a_vm_is_not_restarted_when_objects_are_deserialized(real: Sta
         ("$Real.vms[0].failed = $true", f"{ROLE} should be online but is Failed."),
     ],
 )
-def test_unhealthy_cluster_loses_no_node(first: str, sentence: str, night: Rehearsed, real: StandInCluster) -> None:
+def test_unhealthy_cluster_loses_no_node(first: str, sentence: str, night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, first, "Witness,Volumes")  # the step has to notice it by itself
     assert (run.code, run.commands) == (1, [])
     assert sentence in run.said and "The step changed nothing." in run.said
 
 
 @pytest.mark.thorough
-def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(
-    night: Rehearsed, real: StandInCluster
-) -> None:
+def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, breaks=NAME)
     assert (run.code, run.commands) == (1, [DRAIN])
     real.do("$Real.vms[0].failed = $false; $Real.quirks.breaks = ''")  # now it is only offline
@@ -310,7 +308,7 @@ def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(
 
 
 @pytest.mark.thorough
-def test_failed_drain_is_continued_as_advised(night: Rehearsed, real: StandInCluster) -> None:
+def test_failed_drain_is_continued_as_advised(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, stuck=NAME)
     assert "continue with -From 1." in run.said
     real.do("$Real.quirks.stuck = ''")
@@ -322,7 +320,7 @@ def test_failed_drain_is_continued_as_advised(night: Rehearsed, real: StandInClu
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("step", [1, 2])
-def test_drain_that_was_finished_by_hand_is_continued(step: int, night: Rehearsed, real: StandInCluster) -> None:
+def test_drain_that_was_finished_by_hand_is_continued(step: int, night: Rehearsed, real: MockCluster) -> None:
     start(real, night, stuck=NAME)
     real.do("$Real.quirks.stuck = ''; $Real.vms[0].ComputerName = 'NODE3'")
     assert real.run(From=step).commands == [RESTART, RESUME, DRAIN, RESTART, RESUME]
@@ -331,7 +329,7 @@ def test_drain_that_was_finished_by_hand_is_continued(step: int, night: Rehearse
     )
 
 
-def test_upgrade_is_continued_after_the_eviction(real: StandInCluster) -> None:
+def test_upgrade_is_continued_after_the_eviction(real: MockCluster) -> None:
     found = rehearsed(record_of("2022"), UpgradeNodes((NODE1,), offline_seconds=1.0))
     assert start(real, found, answer="").commands[:2] == [DRAIN, "Remove-ClusterNode"]
     real.do("$Real.quirks.answer = 'done'; $Real.nodes.NODE1.BuildNumber = 26100")
@@ -339,13 +337,13 @@ def test_upgrade_is_continued_after_the_eviction(real: StandInCluster) -> None:
     assert (run.code, run.commands) == (0, ["by hand", "Add-ClusterNode"])
 
 
-def test_script_that_runs_no_step_is_not_done(night: Rehearsed, real: StandInCluster) -> None:
+def test_script_that_runs_no_step_is_not_done(night: Rehearsed, real: MockCluster) -> None:
     real.begin(night.before, night.script, night.profile)
     assert real.run(From=8).said.endswith("Nothing was run: There is no step 8 or later.")
 
 
 @pytest.mark.thorough
-def test_maintenance_without_restart_waits_or_runs_the_administrators_script(real: StandInCluster) -> None:
+def test_maintenance_without_restart_waits_or_runs_the_administrators_script(real: MockCluster) -> None:
     found = lab(PatchNodes((NODE1,), restarts=False, offline_seconds=60.0))
     assert found.runbook.steps[1].title == "Maintain NODE1"
     assert start(real, found).commands == [DRAIN, "by hand", RESUME]
@@ -360,7 +358,7 @@ def test_maintenance_without_restart_waits_or_runs_the_administrators_script(rea
 
 @pytest.mark.thorough
 def test_work_is_found_in_the_current_folder_before_a_node_is_drained(
-    night: Rehearsed, real: StandInCluster, tmp_path: Path
+    night: Rehearsed, real: MockCluster, tmp_path: Path
 ) -> None:
     (tmp_path / "update.ps1").write_text("$global:Log.Add($args[0])", encoding="utf-8")
     real.begin(night.before, night.script, night.profile)
@@ -374,7 +372,7 @@ def test_work_is_found_in_the_current_folder_before_a_node_is_drained(
 
 @pytest.mark.thorough
 def test_node_is_not_restarted_under_a_local_vm_that_the_rehearsal_did_not_have(
-    night: Rehearsed, real: StandInCluster
+    night: Rehearsed, real: MockCluster
 ) -> None:
     run = start(real, night, "$Real.vms[2].ComputerName = 'NODE1'")
     assert (run.code, run.commands) == (1, [])
@@ -384,7 +382,7 @@ def test_node_is_not_restarted_under_a_local_vm_that_the_rehearsal_did_not_have(
     assert start(real, lab(PatchNodes((NODE3,), offline_seconds=1.0))).code == 0
 
 
-def test_node_is_not_restarted_under_a_non_vm_role(night: Rehearsed, real: StandInCluster) -> None:
+def test_node_is_not_restarted_under_a_non_vm_role(night: Rehearsed, real: MockCluster) -> None:
     role = "@{ Name = 'FS'; Id = 'fs'; GroupType = 'FileServer'; State = 'Online'; OwnerNode = 'NODE1' }"
     run = start(real, night, f"$Real.coreGroups += {role}")
     assert (run.code, run.commands) == (1, [DRAIN])
@@ -394,11 +392,11 @@ def test_node_is_not_restarted_under_a_non_vm_role(night: Rehearsed, real: Stand
 @pytest.mark.parametrize(
     ("reason", "code"), [("StorageSpaceNotAttached", 0), ("NoDiskConnectivity, VolumeReplicationEnabled", 1)]
 )
-def test_redirection_by_design_is_not_a_fault(reason: str, code: int, real: StandInCluster) -> None:
+def test_redirection_by_design_is_not_a_fault(reason: str, code: int, real: MockCluster) -> None:
     assert start(real, lab(DrainNode(NODE1)), withoutPath="NODE3", reason=reason).code == code
 
 
-def test_node_that_a_step_has_shut_down_is_powered_on_by_hand(real: StandInCluster) -> None:
+def test_node_that_a_step_has_shut_down_is_powered_on_by_hand(real: MockCluster) -> None:
     found = lab(ShutDownNode(NODE1), PowerOnNode(NODE1))
     assert (found.runbook.steps[1].instructions, found.runbook.left_out) == (("Turn NODE1 on.",), ())
     run = start(real, found, byHand="$Real.nodes.NODE1.hasPower = $true; Join-Cluster $Real.nodes.NODE1")
@@ -406,7 +404,7 @@ def test_node_that_a_step_has_shut_down_is_powered_on_by_hand(real: StandInClust
     assert run.commands[-2:] == ["by hand", "Resume-ClusterNode"]
 
 
-def test_node_is_not_evicted_under_a_local_vm_that_the_rehearsal_did_not_have(real: StandInCluster) -> None:
+def test_node_is_not_evicted_under_a_local_vm_that_the_rehearsal_did_not_have(real: MockCluster) -> None:
     run = start(real, lab(DrainNode(NODE2), EvictNode(NODE2)), "$Real.vms[2].ComputerName = 'NODE2'")
     assert (run.code, run.commands) == (1, [])
 
@@ -417,7 +415,7 @@ def test_node_is_not_evicted_under_a_local_vm_that_the_rehearsal_did_not_have(re
 @pytest.mark.parametrize(
     "request_", [NewVm("New", ID, NODE3, size_bytes=GIB), AddSwitch("Lab", SwitchKind.PRIVATE)], ids=["VM", "switch"]
 )
-def test_nothing_runs_if_a_host_belongs_to_another_cluster(request_: Request, real: StandInCluster) -> None:
+def test_nothing_runs_if_a_host_belongs_to_another_cluster(request_: Request, real: MockCluster) -> None:
     found = lab(SetAntiAffinity(enforced=True), request_)
     real.begin(found.before, found.script, found.profile)
     real.do("$Real.nodes.NODE3.isMember = $false")
@@ -426,14 +424,14 @@ def test_nothing_runs_if_a_host_belongs_to_another_cluster(request_: Request, re
     assert "NODE3, which isn't a node of OTHER." in run.said
 
 
-def test_server_joins_only_the_cluster_of_the_rehearsal(real: StandInCluster) -> None:
+def test_server_joins_only_the_cluster_of_the_rehearsal(real: MockCluster) -> None:
     found = lab(AddNode(NODE2), PauseNode(NODE2), given=(DrainNode(NODE2), EvictNode(NODE2)))
     real.begin(found.before, found.script, found.profile)
     assert real.run(Cluster="OTHER").commands == []
     assert real.run().code == 0
 
 
-def test_nothing_runs_on_a_node_that_is_restarted_later(night: Rehearsed, real: StandInCluster) -> None:
+def test_nothing_runs_on_a_node_that_is_restarted_later(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "$Real.runsOn = 'NODE2'")
     assert (run.code, run.commands) == (1, [])
     assert "This script takes NODE2 down. Run it on another computer." in run.said
@@ -452,7 +450,7 @@ def test_values_unknown_to_the_lab_are_mandatory_parameters() -> None:
 
 
 @pytest.mark.thorough
-def test_clone_takes_a_fresh_export_and_removes_it_after_a_failure(real: StandInCluster) -> None:
+def test_clone_takes_a_fresh_export_and_removes_it_after_a_failure(real: MockCluster) -> None:
     found = rehearsed(record_of(collected=""), CloneVm(OFF, "Copy", ID))
     assert start(real, found, fails="Import-VM").commands[-3:] == ["Import-VM", "Remove-VM", "Remove-Item"]
     assert differences(real.state(), found.before) == {}
@@ -461,7 +459,7 @@ def test_clone_takes_a_fresh_export_and_removes_it_after_a_failure(real: StandIn
     assert [vm["checkpoints"] for vm in real.state()["vms"] if vm["Name"] == "Copy"] == [[]]
 
 
-def test_delete_merges_real_checkpoints_first_after_the_cluster_has_moved_the_vm(real: StandInCluster) -> None:
+def test_delete_merges_real_checkpoints_first_after_the_cluster_has_moved_the_vm(real: MockCluster) -> None:
     found = lab(DrainNode(NODE2), DeleteVm(OFF, delete_files=True))
     run = start(real, found, CHECKPOINT)
     assert run.commands == [
@@ -498,15 +496,13 @@ def test_delete_merges_real_checkpoints_first_after_the_cluster_has_moved_the_vm
         *("parent of another VM's disk", "another file that is only removed"),
     ],
 )
-def test_no_file_is_deleted_that_the_rehearsal_did_not_show(
-    request_: Request, first: str, real: StandInCluster
-) -> None:
+def test_no_file_is_deleted_that_the_rehearsal_did_not_show(request_: Request, first: str, real: MockCluster) -> None:
     run = start(real, lab(request_), first)
     assert (run.code, run.commands) == (1, [])
 
 
 @pytest.mark.parametrize("copies", [True, False], ids=["copy", "in place"])
-def test_import_never_takes_the_id_of_a_vm_on_another_node(copies: bool, real: StandInCluster) -> None:
+def test_import_never_takes_the_id_of_a_vm_on_another_node(copies: bool, real: MockCluster) -> None:
     imported = replace(machine(7, "Imported", 1, VmState.OFF, is_clustered=False), guid=ID)
     found = lab(ImportVm(imported, copies))
     export = {f"D:\\Export\\Virtual Machines\\{ID}.vmcx": vm_state(found.cluster, imported)}
@@ -516,14 +512,14 @@ def test_import_never_takes_the_id_of_a_vm_on_another_node(copies: bool, real: S
     assert "already has a VM with the ID" in run.said
 
 
-def test_start_order_keeps_the_boot_loader_of_the_guest(real: StandInCluster) -> None:
+def test_start_order_keeps_the_boot_loader_of_the_guest(real: MockCluster) -> None:
     vms = tuple(replace(one, generation=2) for one in record_of().vms)
     found = rehearsed(record_of(vms=vms), SetStartOrder(OFF, start_order_of(2, ())[::-1]))
     assert start(real, found, loader=True).code == 0
     assert differences(real.state(), found.after) == {}
 
 
-def test_available_storage_is_not_moved_with_a_disk_that_the_lab_does_not_have(real: StandInCluster) -> None:
+def test_available_storage_is_not_moved_with_a_disk_that_the_lab_does_not_have(real: MockCluster) -> None:
     found = lab(MoveLun(SPARE, NODE2))
     assert found.runbook.steps[0].remarks == ("Available storage moves as a whole, so NODE2 will also own SPARE2.",)
     run = start(real, found, "$Real.disks.Backup = @{ Name = 'Backup'; OwnerNode = 'NODE1' }")
@@ -531,13 +527,13 @@ def test_available_storage_is_not_moved_with_a_disk_that_the_lab_does_not_have(r
     assert "would move too but aren't in the lab is 'Backup'" in run.said
 
 
-def test_volume_stays_online_under_a_vm_that_was_off_in_the_lab(real: StandInCluster) -> None:
+def test_volume_stays_online_under_a_vm_that_was_off_in_the_lab(real: MockCluster) -> None:
     run = start(real, lab(TakeVolumeOffline(VOLUME1)), "$Real.vms[1].State = 'Running'")
     assert (run.code, run.commands) == (1, [])
     assert "DB01 uses" in run.said
 
 
-def test_script_asks_for_an_adapter_that_the_lab_made_up(real: StandInCluster) -> None:
+def test_script_asks_for_an_adapter_that_the_lab_made_up(real: MockCluster) -> None:
     found = rehearsed(record_of(collected=""), AddSwitch("VMs", network=MIGRATION), given=(RemoveSwitch("Migration"),))
     assert found.answers == {"NetAdapter": "Port 1"}
     assert start(real, found).code == 0
@@ -561,7 +557,7 @@ def test_step_with_a_comment_and_a_command_is_not_manual() -> None:
     assert not RunbookStep("Limit", (*comment, "Set-SmbBandwidthLimit")).is_by_hand
 
 
-def test_files_of_a_copy_are_recognized_behind_its_checkpoints(real: StandInCluster) -> None:
+def test_files_of_a_copy_are_recognized_behind_its_checkpoints(real: MockCluster) -> None:
     copy = VmId(ALONE_OFF + 1)
     found = lab(CloneVm(OFF, "Copy", ID), TakeSnapshot(copy, "1"), TakeSnapshot(copy, "2"), DeleteVm(copy, True))
     run = start(real, found)
@@ -569,7 +565,7 @@ def test_files_of_a_copy_are_recognized_behind_its_checkpoints(real: StandInClus
     assert differences(real.state(), found.after) == {}
 
 
-def test_node_that_only_a_failed_drain_has_paused_is_expected_up(real: StandInCluster) -> None:
+def test_node_that_only_a_failed_drain_has_paused_is_expected_up(real: MockCluster) -> None:
     given = (SetOwners(RUNS, (), (NODE1,)),)
     for requests in ((DrainNode(NODE1),), (DrainNode(NODE1), ResumeNode(NODE1))):
         found = lab(*requests, SetNotes(OFF, "new"), given=given)

@@ -14,10 +14,10 @@ from hvgui.requests.storage.shared_volumes import BringVolumeOnline, MoveLun
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from mock_cluster import MockCluster
+from mock_state import state_of
 from pasted_text import copied
-from powershell_stand_ins import StandInCluster
 from runbook_labs import OFF, record_of
-from stand_in_state import state_of
 
 _TOGETHER = (
     RenameVm(OFF, "Mail"),
@@ -31,7 +31,7 @@ _TOGETHER = (
 
 @pytest.mark.quick_cases("nothing")
 @pytest.mark.parametrize("ignored", ["nothing", "Set-VMProcessor", "Checkpoint-VM"])
-def test_requests_made_together_stop_only_at_a_command_without_effect(ignored: str, real: StandInCluster) -> None:
+def test_requests_made_together_stop_only_at_a_command_without_effect(ignored: str, real: MockCluster) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, *_TOGETHER)
     real.begin(state_of(cluster), text, cluster.profile.name, ignores=ignored)

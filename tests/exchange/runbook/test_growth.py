@@ -14,22 +14,22 @@ from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.storage.pool import AddDrives, CreateVolume
+from mock_cluster import MockCluster, Run
+from mock_state import differences
 from pool_labs import pool_record
 from powershell_checker import check_powershell
-from powershell_stand_ins import Run, StandInCluster
 from runbook_labs import RUNS, Rehearsed, record_of, rehearsed
-from stand_in_state import differences
 from storage_labs import VOLUME1
 
 
-def start(real: StandInCluster, found: Rehearsed, first: str = "", **quirks: str) -> Run:
+def start(real: MockCluster, found: Rehearsed, first: str = "", **quirks: str) -> Run:
     real.begin(found.before, found.script, found.profile, **quirks)
     real.do(first)
     return real.run()
 
 
 @pytest.mark.thorough
-def test_disk_is_expanded_and_never_shrunk(real: StandInCluster) -> None:
+def test_disk_is_expanded_and_never_shrunk(real: MockCluster) -> None:
     found = rehearsed(record_of(), ExpandDisk(RUNS, (Controller.SCSI, 0, 0), 5 * GIB))
     run = start(real, found)
     assert (run.code, run.commands) == (0, ["Resize-VHD"]), run.said
@@ -40,7 +40,7 @@ def test_disk_is_expanded_and_never_shrunk(real: StandInCluster) -> None:
 
 
 @pytest.mark.thorough
-def test_volume_on_san_is_extended_after_its_lun(real: StandInCluster) -> None:
+def test_volume_on_san_is_extended_after_its_lun(real: MockCluster) -> None:
     record = record_of()
     size_bytes = record.volumes[0].size_bytes + 10 * GIB
     found = rehearsed(record, ExtendVolume(VOLUME1, size_bytes))
@@ -56,7 +56,7 @@ def test_volume_on_san_is_extended_after_its_lun(real: StandInCluster) -> None:
     ("resiliency", "command"),
     [(Resiliency.THREE_WAY, "Resize-VirtualDisk"), (Resiliency.MIRROR_PARITY, "Resize-StorageTier")],
 )
-def test_volume_in_pool_is_extended(resiliency: Resiliency, command: str, real: StandInCluster) -> None:
+def test_volume_in_pool_is_extended(resiliency: Resiliency, command: str, real: MockCluster) -> None:
     record = pool_record(4)
     request = ExtendVolume(VolumeId(Cluster(record).last_volume_id + 1), 2 * TIB)
     found = rehearsed(record, request, given=(CreateVolume("Anna's", TIB, resiliency),))
@@ -68,7 +68,7 @@ def test_volume_in_pool_is_extended(resiliency: Resiliency, command: str, real: 
 
 
 @pytest.mark.thorough
-def test_new_drives_and_memory_are_looked_for(real: StandInCluster) -> None:
+def test_new_drives_and_memory_are_looked_for(real: MockCluster) -> None:
     found = rehearsed(pool_record(), AddDrives(1, nodes=(NODE1,)), AddNodeMemory(NODE1, 2 * TIB))
     name = found.cluster.nodes[NODE1].name
     drive = f"$Real.pool.drives += @{{ UniqueId = 'new'; node = '{name}'; status = 'OK' }}"

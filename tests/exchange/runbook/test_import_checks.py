@@ -1,4 +1,4 @@
-"""The script of an import against the stand-in cluster: what it checks, what it sends, and what it leaves."""
+"""The script of an import against the mock cluster: what it checks, what it sends, and what it leaves."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ from hvgui.exchange.runbook.steps import step_of
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.import_and_clone import CloneVm
 from import_labs import EXPORT_FOLDER, NEW_ID, import_of, put_export, read_export, vm_named
-from powershell_stand_ins import Run, StandInCluster
+from mock_cluster import MockCluster, Run
+from mock_state import differences
 from realistic_inventory import write_realistic_inventory
 from runbook_labs import Rehearsed, rehearsed
-from stand_in_state import differences
 
 FOLDER = "C:\\ClusterStorage\\Volume1\\COPY"
 FULL_VOLUME = f"""
@@ -52,7 +52,7 @@ def rehearsal(grove: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Rehea
     return rehearsed(grove.record(), replace(import_of(export, grove, processors=2), then_start=True))
 
 
-def run_import(real: StandInCluster, rehearsal: Rehearsed, first: str = "", of: str = "ERP", **quirks: Any) -> Run:
+def run_import(real: MockCluster, rehearsal: Rehearsed, first: str = "", of: str = "ERP", **quirks: Any) -> Run:
     """The real export has saved memory, a static address and a local ISO file, none of which the lab has seen."""
     state = copy.deepcopy(rehearsal.before)
     exported = put_export(state, rehearsal.cluster, of)
@@ -63,7 +63,7 @@ def run_import(real: StandInCluster, rehearsal: Rehearsed, first: str = "", of: 
     return real.run(ExportFolder=EXPORT_FOLDER)
 
 
-def test_copy_is_changed_before_the_import_and_connected_last(real: StandInCluster, rehearsal: Rehearsed) -> None:
+def test_copy_is_changed_before_the_import_and_connected_last(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal)
     assert run.code == 0, run.said
     before_import = run.commands[: run.commands.index("Import-VM")]
@@ -73,7 +73,7 @@ def test_copy_is_changed_before_the_import_and_connected_last(real: StandInClust
     assert [place for place in differences(real.state(), rehearsal.after) if EXPORT_FOLDER not in place] == []
 
 
-def test_export_of_another_vm_is_refused(real: StandInCluster, rehearsal: Rehearsed) -> None:
+def test_export_of_another_vm_is_refused(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal, of="WEB")
     assert (run.code, run.commands) == (1, [])
     assert "but ERP has the ID" in run.said
@@ -81,7 +81,7 @@ def test_export_of_another_vm_is_refused(real: StandInCluster, rehearsal: Rehear
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("obstacle", OBSTACLES)
-def test_obstacle_is_named_before_the_first_change(obstacle: str, real: StandInCluster, rehearsal: Rehearsed) -> None:
+def test_obstacle_is_named_before_the_first_change(obstacle: str, real: MockCluster, rehearsal: Rehearsed) -> None:
     change, sentence = OBSTACLES[obstacle]
     run = run_import(real, rehearsal, change)
     assert (run.code, run.commands) == (1, [])
@@ -89,7 +89,7 @@ def test_obstacle_is_named_before_the_first_change(obstacle: str, real: StandInC
 
 
 @pytest.mark.thorough
-def test_copy_stays_disconnected_if_sysprep_has_not_run(real: StandInCluster, rehearsal: Rehearsed) -> None:
+def test_copy_stays_disconnected_if_sysprep_has_not_run(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal, byHand="'The administrator only types done.'")
     assert run.code == 1
     assert "Connect-VMNetworkAdapter" not in run.commands
@@ -98,7 +98,7 @@ def test_copy_stays_disconnected_if_sysprep_has_not_run(real: StandInCluster, re
 
 
 @pytest.mark.thorough
-def test_finding_of_compare_vm_is_shown_and_leaves_nothing(real: StandInCluster, rehearsal: Rehearsed) -> None:
+def test_finding_of_compare_vm_is_shown_and_leaves_nothing(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal, incompatible="Virtual Hard Disk file not found.")
     assert "failed: Virtual Hard Disk file not found." in run.said
     assert "Import-VM" not in run.commands
@@ -108,7 +108,7 @@ def test_finding_of_compare_vm_is_shown_and_leaves_nothing(real: StandInCluster,
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("connect_anyway", [False, True])
-def test_twin_is_only_connected_on_request(connect_anyway: bool, real: StandInCluster, grove: Cluster) -> None:
+def test_twin_is_only_connected_on_request(connect_anyway: bool, real: MockCluster, grove: Cluster) -> None:
     request = CloneVm(vm_named(grove, "FILES").id, "COPY", NEW_ID, then_start=True, connect_anyway=connect_anyway)
     copied = rehearsed(grove.record(), request)
     real.begin(copied.before, copied.script, copied.profile, skipsPreflight=True)
@@ -120,7 +120,7 @@ def test_twin_is_only_connected_on_request(connect_anyway: bool, real: StandInCl
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("then_start", [False, True])
-def test_copy_of_a_running_vm_loses_its_memory(then_start: bool, real: StandInCluster, grove: Cluster) -> None:
+def test_copy_of_a_running_vm_loses_its_memory(then_start: bool, real: MockCluster, grove: Cluster) -> None:
     request = CloneVm(vm_named(grove, "FILES").id, "COPY", NEW_ID, then_start=then_start, connect_anyway=False)
     copied = rehearsed(grove.record(), request)
     real.begin(copied.before, copied.script, copied.profile, skipsPreflight=True)
@@ -131,7 +131,7 @@ def test_copy_of_a_running_vm_loses_its_memory(then_start: bool, real: StandInCl
 
 
 @pytest.mark.thorough
-def test_only_the_copy_loses_the_memory_of_a_checkpoint(real: StandInCluster, grove: Cluster) -> None:
+def test_only_the_copy_loses_the_memory_of_a_checkpoint(real: MockCluster, grove: Cluster) -> None:
     original = vm_named(grove, "FILES")
     copied = rehearsed(grove.record(), CloneVm(original.id, "COPY", NEW_ID, connect_anyway=False))
     state = copy.deepcopy(copied.before)
@@ -149,7 +149,7 @@ def test_checkpoints_in_an_export_of_the_user_keep_their_memory(rehearsal: Rehea
 
 
 @pytest.mark.thorough
-def test_copy_that_keeps_its_memory_is_never_started(real: StandInCluster, rehearsal: Rehearsed) -> None:
+def test_copy_that_keeps_its_memory_is_never_started(real: MockCluster, rehearsal: Rehearsed) -> None:
     run = run_import(real, rehearsal, ignores="Remove-VMSavedState")
     assert run.code == 1
     assert "COPY still has saved memory" in run.said
@@ -159,7 +159,7 @@ def test_copy_that_keeps_its_memory_is_never_started(real: StandInCluster, rehea
 @pytest.mark.thorough
 @pytest.mark.parametrize("is_connected_later", [False, True])
 def test_twin_without_a_choice_is_only_connected_by_a_later_step(
-    is_connected_later: bool, real: StandInCluster, grove: Cluster
+    is_connected_later: bool, real: MockCluster, grove: Cluster
 ) -> None:
     original, twin = vm_named(grove, "FILES"), VmId(grove.last_vm_id + 1)
     switch = switch_name(grove, original.adapters[0])

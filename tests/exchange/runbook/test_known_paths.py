@@ -42,7 +42,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 from import_folders import hyper_v_export
 from import_labs import NEW_ID, vm_named
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from read_in_full import VOLUME, imported, vm_in
 from request_fields import field_paths, variants
 from runbook_cases import CASES, MANUAL_CASES
@@ -258,7 +258,7 @@ def test_made_up_path_is_noticed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.thorough
-def test_script_writes_into_the_given_folder_and_stops_at_a_wrong_one(real: StandInCluster) -> None:
+def test_script_writes_into_the_given_folder_and_stops_at_a_wrong_one(real: MockCluster) -> None:
     record = record_of()
     record = replace(record, nodes=tuple(replace(node, default_disk_folder="") for node in record.nodes))
     created = VmId(len(record.vms))

@@ -14,7 +14,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.merging import max_merge_bytes
 from hvgui.requests.vms.snapshots import DeleteSnapshot
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from runbook_labs import OFF, record_of, rehearsed
 from storage_labs import VOLUME1
 
@@ -64,7 +64,7 @@ def _cluster(size_gb: int = 100, free_gb: int = 50, hidden: int = 0) -> Cluster:
     ],
 )
 def test_only_the_files_that_are_merged_count(
-    number: int, subtree: bool, changes: dict[str, int], needed_gb: int, real: StandInCluster
+    number: int, subtree: bool, changes: dict[str, int], needed_gb: int, real: MockCluster
 ) -> None:
     cluster = _cluster(**changes)
     vm = cluster.vms[OFF]

@@ -1,4 +1,4 @@
-"""A patch night on a stand-in that behaves as real clusters do. `tests/bench/runbook_nights.py` has all releases."""
+"""A patch night on a mock that behaves as real clusters do. `tests/bench/runbook_nights.py` has all releases."""
 
 from __future__ import annotations
 
@@ -23,11 +23,11 @@ from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.nodes.maintenance import PatchNodes, UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance, SetRepairSpeed
+from mock_cluster import MockCluster
+from mock_state import differences, state_of
 from patch_nights import PatchNight, begin_night, interrupted_nights, night_record, rehearsal_of, wrong_at_the_end
 from powershell_checker import check_powershell
-from powershell_stand_ins import StandInCluster
 from runbook_labs import rehearsed
-from stand_in_state import differences, state_of
 
 pytestmark = pytest.mark.thorough
 
@@ -45,32 +45,32 @@ SAN = PatchNight("2019", 2, drain_takes_drives=False, has_pool=False)
     ids=["as 2022", "as 2016"],
 )
 def test_night_goes_by_what_the_drain_did_to_the_drives(
-    takes_drives: bool, commands: list[str], real: StandInCluster
+    takes_drives: bool, commands: list[str], real: MockCluster
 ) -> None:
     run = begin_night(real, POOL, drainTakesDrives=takes_drives)
     assert wrong_at_the_end(real, POOL, run) == {}
     assert run.commands[: len(commands)] == commands
 
 
-def test_drive_that_stays_in_maintenance_mode_is_cleared_by_itself(real: StandInCluster) -> None:
+def test_drive_that_stays_in_maintenance_mode_is_cleared_by_itself(real: MockCluster) -> None:
     run = begin_night(real, POOL, leftover="0/2")
     assert wrong_at_the_end(real, POOL, run) == {}
     assert run.commands[3:5] == [RESUME, OFF] and "Ending maintenance mode for the drive 0/2." in run.said
 
 
-def test_interrupted_night_is_continued_to_the_same_end(real: StandInCluster) -> None:
+def test_interrupted_night_is_continued_to_the_same_end(real: MockCluster) -> None:
     night = POOL._replace(drain_takes_drives=False)
     assert list(interrupted_nights(real, night, range(4, 12, 7))) == [(4, {}), (11, {})]
 
 
-def test_next_drain_waits_for_the_failback_and_for_the_balancer(real: StandInCluster) -> None:
+def test_next_drain_waits_for_the_failback_and_for_the_balancer(real: MockCluster) -> None:
     vm = next(vm["Name"] for vm in rehearsal_of(SAN).before["vms"] if vm["ComputerName"].endswith("2"))
     run = begin_night(real, SAN, balances=vm)
     assert wrong_at_the_end(real, SAN, run) == {}
     assert f"Waiting: {vm} is Pending." in run.said
 
 
-def test_vm_that_cannot_move_back_is_reported_and_the_night_goes_on(real: StandInCluster) -> None:
+def test_vm_that_cannot_move_back_is_reported_and_the_night_goes_on(real: MockCluster) -> None:
     before = rehearsal_of(SAN).before
     vm, node = next((vm["Name"], vm["ComputerName"]) for vm in before["vms"] if vm["ComputerName"].endswith("2"))
     run = begin_night(real, SAN, staysAway=vm)
@@ -78,7 +78,7 @@ def test_vm_that_cannot_move_back_is_reported_and_the_night_goes_on(real: StandI
     assert real.state()["seconds"] - before["seconds"] < 600
 
 
-def test_unfinished_run_is_noticed_and_no_node_restarts_twice(real: StandInCluster) -> None:
+def test_unfinished_run_is_noticed_and_no_node_restarts_twice(real: MockCluster) -> None:
     assert begin_night(real, SAN, fails=RESUME).commands == [DRAIN, WORK, RESTART, RESUME]
     real.do("$Real.quirks.fails = ''; $Real.quirks.answers = @{ 'Type continue' = '' }")
     for run in (real.run(), real.run(From=3)):
@@ -87,7 +87,7 @@ def test_unfinished_run_is_noticed_and_no_node_restarts_twice(real: StandInClust
     assert wrong_at_the_end(real, SAN, real.run(From=4)) == {}
 
 
-def test_node_that_is_still_restarting_is_not_restarted_again(real: StandInCluster) -> None:
+def test_node_that_is_still_restarting_is_not_restarted_again(real: MockCluster) -> None:
     begin_night(real, SAN, fails=RESTART)
     node = "($Real.nodes.Values | Sort-Object { $_.Name })[0]"
     real.do(f"$node = {node}; $node.boots++; $node.State = 'Down'; $Real.quirks.fails = ''")
@@ -97,13 +97,13 @@ def test_node_that_is_still_restarting_is_not_restarted_again(real: StandInClust
     assert "Step 3 was done earlier" in run.said
 
 
-def test_progress_of_other_steps_is_never_continued(real: StandInCluster) -> None:
+def test_progress_of_other_steps_is_never_continued(real: MockCluster) -> None:
     begin_night(real, SAN, fails=RESTART)
     real.do("foreach ($lines in $Real.notes.Values) { $lines[3] += 'another step' }; $Real.quirks.answer = 'continue'")
     assert "Nothing was run: An earlier run of other steps is unfinished." in real.run().said
 
 
-def test_work_may_ask_for_a_restart_and_is_found_behind_a_provider(real: StandInCluster, tmp_path: Path) -> None:
+def test_work_may_ask_for_a_restart_and_is_found_behind_a_provider(real: MockCluster, tmp_path: Path) -> None:
     (tmp_path / "update.ps1").write_text("exit 3010", encoding="utf-8")
     found = rehearsal_of(SAN)
     real.begin(found.before, found.script, found.profile)
@@ -114,7 +114,7 @@ def test_work_may_ask_for_a_restart_and_is_found_behind_a_provider(real: StandIn
     assert "It runs on this computer, not on the node" in found.script
 
 
-def test_upgrade_keeps_the_drives_in_maintenance_mode_and_updates_the_pool(real: StandInCluster) -> None:
+def test_upgrade_keeps_the_drives_in_maintenance_mode_and_updates_the_pool(real: MockCluster) -> None:
     upgrade = UpgradeNodes(offline_seconds=1.0)
     found = rehearsed(night_record("2016", 2), upgrade, UpdateFunctionalLevel())
     check_powershell(upgrade.statements(found.cluster), "2016")
@@ -127,7 +127,7 @@ def test_upgrade_keeps_the_drives_in_maintenance_mode_and_updates_the_pool(real:
 
 
 @pytest.mark.parametrize("takes_drives", [True, False])
-def test_mode_that_was_rehearsed_by_hand_ends_either_way(takes_drives: bool, real: StandInCluster) -> None:
+def test_mode_that_was_rehearsed_by_hand_ends_either_way(takes_drives: bool, real: MockCluster) -> None:
     steps = (DrainNode, EnableStorageMaintenance, DisableStorageMaintenance, ResumeNode)
     found = rehearsed(night_record("2019", 2), *(kind(NODE1) for kind in steps))
     real.begin(found.before, found.script, found.profile, drainTakesDrives=takes_drives)
@@ -135,7 +135,7 @@ def test_mode_that_was_rehearsed_by_hand_ends_either_way(takes_drives: bool, rea
     assert (run.code, run.commands) == (0, [DRAIN, RESUME] if takes_drives else [DRAIN, ON, OFF, RESUME]), run.said
 
 
-def test_window_is_checked_after_the_wait_for_a_rebalance(real: StandInCluster) -> None:
+def test_window_is_checked_after_the_wait_for_a_rebalance(real: MockCluster) -> None:
     world = new_world(night_record("2019", 2), 1)
     runbook = runbook_of_plan(saved_world.snapshot(world), 0, [PatchNodes()], end_ns=60 * MINUTE_NS)
     found = rehearsal_of(POOL)._replace(runbook=runbook)
@@ -151,9 +151,7 @@ def test_window_is_checked_after_the_wait_for_a_rebalance(real: StandInCluster) 
     [("2019", SetAutoBalancer(BalancerMode.ALWAYS)), ("2025", SetRepairSpeed(RepairSpeed.HIGH))],
     ids=["of the hosts", "of the cluster"],
 )
-def test_settings_of_the_night_are_set_back_in_a_continued_run(
-    release: str, more: Request, real: StandInCluster
-) -> None:
+def test_settings_of_the_night_are_set_back_in_a_continued_run(release: str, more: Request, real: MockCluster) -> None:
     world = new_world(replace(night_record(release, 2), migration=MigrationSettings(Transport.TCP_IP, 1, 2, 0.0)), 1)
     requests = [SetMigrationSettings(Transport.SMB, 2, smb_limit_share=0.5), more, PatchNodes((NODE2,))]
     runbook, before = runbook_of_plan(saved_world.snapshot(world), 0, requests), state_of(world.cluster)

@@ -31,10 +31,10 @@ from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.settings import SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
+from mock_state import state_of
 from runbook_cases import CASES, MANUAL_CASES, NODE2, OLD, Case, with_vm
 from runbook_labs import ALONE_OFF, OFF, RUNS, Rehearsed, lab_after, machine, record_of, rehearsed
-from stand_in_state import state_of
 
 CAN_BE_UNDONE = """
 add-adapter add-affinity-rule add-controller add-csv add-disks add-file-share add-node add-node-memory add-switch
@@ -170,7 +170,7 @@ def test_every_kind_of_step_is_known_to_have_a_way_back_or_not() -> None:
 
 @pytest.mark.quick_cases("delete-saved-state")
 @pytest.mark.parametrize("case", GUARDED_CASES, ids=lambda case: case.request.__struct_config__.tag)
-def test_script_changes_nothing_where_the_lab_would_have_refused(case: Case, real: StandInCluster) -> None:
+def test_script_changes_nothing_where_the_lab_would_have_refused(case: Case, real: MockCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)
     unnoticed = {}
     for name, cluster in noticed_by_lab(case.request, rehearsal):
@@ -186,7 +186,7 @@ def test_script_changes_nothing_where_the_lab_would_have_refused(case: Case, rea
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("case", MORE_CASES, ids=lambda case: case.request.__struct_config__.tag)
-def test_guards_pass_on_the_cluster_of_the_lab(case: Case, real: StandInCluster) -> None:
+def test_guards_pass_on_the_cluster_of_the_lab(case: Case, real: MockCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)
     real.begin(rehearsal.before, rehearsal.script, rehearsal.profile, skipsPreflight=True)
     run = real.run()
@@ -194,7 +194,7 @@ def test_guards_pass_on_the_cluster_of_the_lab(case: Case, real: StandInCluster)
 
 
 @pytest.mark.thorough
-def test_merge_that_does_not_fit_in_the_lab_stops_the_script_and_says_so(real: StandInCluster) -> None:
+def test_merge_that_does_not_fit_in_the_lab_stops_the_script_and_says_so(real: MockCluster) -> None:
     cluster = lab_after(record_of(), (TakeSnapshot(OFF),)).world.cluster
     vm, request = cluster.vms[OFF], DeleteSnapshot(OFF, 1)
     cluster.put(replace(vm, disks=tuple(replace(disk, file_bytes=500 * MIB) for disk in vm.disks)))
@@ -212,9 +212,7 @@ def test_merge_that_does_not_fit_in_the_lab_stops_the_script_and_says_so(real: S
 @pytest.mark.thorough
 @pytest.mark.parametrize("stop", [ShutDownVm(RUNS), TurnOffVm(RUNS), SaveVm(RUNS), ResetVm(RUNS)])
 @pytest.mark.parametrize("is_repaired", [False, True])
-def test_vm_is_not_stopped_while_a_parent_disk_is_missing(
-    stop: Request, is_repaired: bool, real: StandInCluster
-) -> None:
+def test_vm_is_not_stopped_while_a_parent_disk_is_missing(stop: Request, is_repaired: bool, real: MockCluster) -> None:
     cluster = Cluster(record_of())
     disk, parent = _RUNNING.disks[0], "C:\\ClusterStorage\\Volume1\\gone.vhdx"
     cluster.put(replace(_RUNNING, protection=VmProtection(chains=(DiskChain(disk.slot, missing_path=parent),))))

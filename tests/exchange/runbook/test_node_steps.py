@@ -15,7 +15,7 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
-from powershell_stand_ins import Run, StandInCluster
+from mock_cluster import MockCluster, Run
 from runbook_labs import RUNS, Rehearsed, lab_after, record_of, rehearsed
 
 STOPS = pytest.mark.parametrize("stop", [StopClusterService(NODE1), ShutDownNode(NODE1)], ids=["service", "server"])
@@ -32,7 +32,7 @@ DRAINING = {
 }
 
 
-def run_after(real: StandInCluster, rehearsal: Rehearsed, change: str = "", **quirks: object) -> Run:
+def run_after(real: MockCluster, rehearsal: Rehearsed, change: str = "", **quirks: object) -> Run:
     real.begin(rehearsal.before, rehearsal.script, rehearsal.profile, **quirks)
     real.do(f"$vm = $Real.vms[0]; {change}")
     return real.run()
@@ -97,7 +97,7 @@ def test_step_says_that_a_vm_which_cannot_leave_will_stop_it(stop: Request) -> N
 @pytest.mark.thorough
 @pytest.mark.parametrize("trip", ROUND_TRIPS)
 @pytest.mark.parametrize("given", [(), (PauseNode(NODE1),), (DrainNode(NODE1),)], ids=["up", "paused", "drained"])
-def test_node_comes_back_as_it_was(trip: str, given: tuple[Request, ...], real: StandInCluster) -> None:
+def test_node_comes_back_as_it_was(trip: str, given: tuple[Request, ...], real: MockCluster) -> None:
     run = run_after(real, rehearsed(record_of(), *ROUND_TRIPS[trip], given=given), byHand=POWER_ON)
     assert run.code == 0, run.said
     state = real.state()
@@ -108,9 +108,7 @@ def test_node_comes_back_as_it_was(trip: str, given: tuple[Request, ...], real: 
 @pytest.mark.thorough
 @STOPS
 @pytest.mark.parametrize("is_silent", [False, True])
-def test_failed_drain_stops_the_step_which_can_be_repeated(
-    stop: Request, is_silent: bool, real: StandInCluster
-) -> None:
+def test_failed_drain_stops_the_step_which_can_be_repeated(stop: Request, is_silent: bool, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), stop)
     run = run_after(real, rehearsal, "$Real.quirks.stuck = $vm.Name", drainFailsSilently=is_silent)
     assert (run.code, run.commands) == (1, ["Suspend-ClusterNode"]), run.said
@@ -122,7 +120,7 @@ def test_failed_drain_stops_the_step_which_can_be_repeated(
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", DRAINING)
-def test_last_guard_only_passes_a_live_move_type(name: str, real: StandInCluster) -> None:
+def test_last_guard_only_passes_a_live_move_type(name: str, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), DRAINING[name])
     for value, passes in {
         "0": False,
@@ -140,7 +138,7 @@ def test_last_guard_only_passes_a_live_move_type(name: str, real: StandInCluster
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", DRAINING)
-def test_known_move_type_that_stops_a_vm_only_passes_when_it_is_ignored(name: str, real: StandInCluster) -> None:
+def test_known_move_type_that_stops_a_vm_only_passes_when_it_is_ignored(name: str, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), DRAINING[name], given=(SetMoveType(RUNS, MoveType.TURN_OFF),))
     run = run_after(real, rehearsal)
     assert (run.code, run.commands) == (1, []), run.said
@@ -149,21 +147,21 @@ def test_known_move_type_that_stops_a_vm_only_passes_when_it_is_ignored(name: st
 
 
 @pytest.mark.thorough
-def test_person_is_shown_the_instruction_and_not_the_commands(real: StandInCluster) -> None:
+def test_person_is_shown_the_instruction_and_not_the_commands(real: MockCluster) -> None:
     run = run_after(real, rehearsed(record_of(), *ROUND_TRIPS["server"]), byHand=POWER_ON)
     assert "Turn NODE1 on." in run.said.splitlines()
     assert "Resume-ClusterNode" not in run.said
 
 
 @pytest.mark.thorough
-def test_failback_has_the_last_guard_too(real: StandInCluster) -> None:
+def test_failback_has_the_last_guard_too(real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), ResumeNode(NODE1, failback=True), given=(DrainNode(NODE1),))
     run = run_after(real, rehearsal, "$vm.role.parameters.DefaultMoveType = 0")
     assert (run.code, run.commands) == (1, []), run.said
 
 
 @pytest.mark.thorough
-def test_vm_that_the_rehearsal_saved_for_its_priority_passes(real: StandInCluster) -> None:
+def test_vm_that_the_rehearsal_saved_for_its_priority_passes(real: MockCluster) -> None:
     first, *others = record_of().vms
     record = record_of(vms=(replace(first, priority=Priority.LOW), *others))
     record = replace(record, migration=replace(record.migration, move_type_threshold=2000))

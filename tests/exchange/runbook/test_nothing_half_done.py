@@ -28,9 +28,9 @@ from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm
 from hvgui.requests.vms.settings import RenameVm, SetDvdDrive, SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, RevertVm, TakeSnapshot
-from powershell_stand_ins import Run, StandInCluster
+from mock_cluster import MockCluster, Run
+from mock_state import differences
 from runbook_labs import ALONE, NAME, OFF, RUNS, Rehearsed, record_of, rehearsed
-from stand_in_state import differences
 from storage_labs import VOLUME1, VOLUME2
 
 DATA = (Controller.SCSI, 0, 0)
@@ -42,7 +42,7 @@ IS_PARENT = "$Real.parents[$Real.vms[1].drives[1].file] = $vm.drives[1].file"
 IS_FULL = "foreach ($disk in $Real.disks.Values) { $disk.SharedVolumeInfo[0].Partition.FreeSpace = 0 }"
 
 
-def run_after(real: StandInCluster, rehearsal: Rehearsed, change: str, **arguments: Any) -> Run:
+def run_after(real: MockCluster, rehearsal: Rehearsed, change: str, **arguments: Any) -> Run:
     """Run the script after a change to the cluster, whose first VM is `$vm`."""
     real.begin(rehearsal.before, rehearsal.script, rehearsal.profile)
     real.do(f"$global:RunsOn = 'PC'; $vm = $Real.vms[0]; {change}")
@@ -71,7 +71,7 @@ WHILE_OFF = {
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("name", WHILE_OFF)
-def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: StandInCluster) -> None:
+def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: MockCluster) -> None:
     request, change, reason = WHILE_OFF[name]
     first, *others = record_of().vms
     record = record_of(vms=(replace(first, scsi_controllers=2), *others))
@@ -83,7 +83,7 @@ def test_vm_is_not_shut_down_for_a_step_that_would_fail(name: str, real: StandIn
 
 
 @pytest.mark.thorough
-def test_what_earlier_steps_bring_about_is_not_checked_before_them(real: StandInCluster) -> None:
+def test_what_earlier_steps_bring_about_is_not_checked_before_them(real: MockCluster) -> None:
     hardware = (AddController(RUNS), MORE, RemoveDisk(RUNS, (Controller.SCSI, 1, 0), True), RemoveController(RUNS))
     network = (AddSwitch("Lab", SwitchKind.PRIVATE), SetAdapter(RUNS, 0, "Lab"))
     rehearsal = rehearsed(record_of(), ShutDownVm(RUNS), *hardware, *network, StartVm(RUNS))
@@ -109,14 +109,14 @@ def test_what_earlier_steps_bring_about_is_not_checked_before_them(real: StandIn
     ],
     ids=lambda value: type(value).__name__,
 )
-def test_step_checks_before_its_first_change(request_: Request, change: str, reason: str, real: StandInCluster) -> None:
+def test_step_checks_before_its_first_change(request_: Request, change: str, reason: str, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), request_, given=(TakeSnapshot(RUNS), SetGroupSet("Base", (OFF,))))
     run = run_after(real, rehearsal, change)
     assert (run.code, run.commands, reason in run.said) == (1, [], True), run.said
 
 
 @pytest.mark.thorough
-def test_file_whose_path_the_lab_lacks_is_checked_too(real: StandInCluster) -> None:
+def test_file_whose_path_the_lab_lacks_is_checked_too(real: MockCluster) -> None:
     first, second, *others = record_of().vms
     second = replace(second, disks=(replace(second.disks[0], path=""),))
     rehearsal = rehearsed(record_of(vms=(first, second, *others)), DeleteVm(OFF, delete_files=True))
@@ -141,7 +141,7 @@ FAILURES = {
 
 @pytest.mark.quick_cases("new file")
 @pytest.mark.parametrize("name", FAILURES)
-def test_failure_names_what_it_leaves_behind(name: str, real: StandInCluster) -> None:
+def test_failure_names_what_it_leaves_behind(name: str, real: MockCluster) -> None:
     requests, command, expected = FAILURES[name]
     run = run_after(real, rehearsed(record_of(), *requests), f"$Real.quirks.fails = '{command}'")
     left = [line.partition("Left behind: ")[2] for line in run.said.splitlines() if "eft behind" in line]
@@ -157,19 +157,19 @@ def test_failure_names_what_it_leaves_behind(name: str, real: StandInCluster) ->
     ],
     ids=["files", "networks"],
 )
-def test_lost_connection_names_what_may_be_left(request_: Request, sentence: str, real: StandInCluster) -> None:
+def test_lost_connection_names_what_may_be_left(request_: Request, sentence: str, real: MockCluster) -> None:
     run = run_after(real, rehearsed(record_of(), request_), "$Real.quirks.cutAt = 1")
     assert f"Possibly left behind: {sentence}" in run.said
 
 
-def test_other_steps_tell_which_results_are_in_place(real: StandInCluster) -> None:
+def test_other_steps_tell_which_results_are_in_place(real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), SetAdapter(RUNS, 0, "Migration", 20))
     run = run_after(real, rehearsal, "$Real.quirks.fails = 'Set-VMNetworkAdapterVlan'")
     assert "In place: The list of switches is 'Migration'." in run.said
     assert "Not in place: The list of VLANs is '', not '20'." in run.said
 
 
-def test_drive_that_is_added_for_a_disc_keeps_its_slot(real: StandInCluster) -> None:
+def test_drive_that_is_added_for_a_disc_keeps_its_slot(real: MockCluster) -> None:
     first, *others = record_of().vms
     without_drive = replace(first, dvd_slots=())
     insert = SetDvdDrive(RUNS, "D:\\a.iso")

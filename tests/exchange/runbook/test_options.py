@@ -45,6 +45,7 @@ from hvgui.requests.storage.shared_volumes import (
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
+from mock_state import differences
 from request_fields import field_paths, variants
 from runbook_cases import CASES, IMPORTED, MANUAL_CASES, OLD, TIP, Case, with_vm
 from runbook_labs import (
@@ -56,7 +57,6 @@ from runbook_labs import (
     record_of,
     rehearsed_in,
 )
-from stand_in_state import differences
 from storage_labs import SAN, SPARE, VOLUME1
 from unsent_fields import ONLY_IN_A_LAB
 

@@ -39,14 +39,14 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.settings import SetNotes
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from mock_cluster import MockCluster, as_if_windows_powershell, mock_module
+from mock_state import state_of
 from pasted_text import ANSWERS, FAILS, copied, real_state, step_lines, with_switchable_guards
 from powershell_checker import check_powershell
 from powershell_program import COMMAND, isolated
-from powershell_stand_ins import StandInCluster, as_if_windows_powershell, stand_in_module
 from runbook_cases import CASES, MANUAL_CASES, NEW_ID, OLD, Case, with_vm
 from runbook_labs import OFF, RUNS, lab_after, record_of, rehearsed
 from small_cluster import small_record
-from stand_in_state import state_of
 from storage_labs import VOLUME1
 
 _DATA = (Controller.SCSI, 0, 0)
@@ -91,7 +91,7 @@ def _after_failure(commands: list[str], request: Request) -> list[str]:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("tag", REQUEST_TYPES)
-def test_nothing_is_changed_after_a_guard_that_fails(tag: str, real: StandInCluster) -> None:
+def test_nothing_is_changed_after_a_guard_that_fails(tag: str, real: MockCluster) -> None:
     cases = _cases_of(REQUEST_TYPES[tag])
     assert cases, "Add a case to tests/harness/runbooks/runbook_cases.py."
     for request, cluster, by_hand in cases:
@@ -113,7 +113,7 @@ def test_nothing_is_changed_after_a_guard_that_fails(tag: str, real: StandInClus
 
 
 @pytest.mark.thorough
-def test_console_goes_on_after_a_guard_of_separate_statements(real: StandInCluster) -> None:
+def test_console_goes_on_after_a_guard_of_separate_statements(real: MockCluster) -> None:
     """So the test above would notice if they came back."""
     cluster = Cluster(record_of())
     lines = [qualified(line) for line in _EXPAND.statements(cluster).splitlines()]
@@ -131,7 +131,7 @@ def test_powershell_itself_reads_the_block_to_its_end_before_it_runs_any_of_it(t
     text = as_if_windows_powershell(copied(cluster, _EXPAND))
     state = state_of(cluster)
     state["vms"][0]["checkpoints"] = [{"Id": 1, "Name": "New", "hardware": {"files": []}}]
-    variables = os.environ | isolated(stand_in_module(tmp_path, state, text, cluster.profile.name))
+    variables = os.environ | isolated(mock_module(tmp_path, state, text, cluster.profile.name))
     typed = f'Import-Module FailoverClusters\n{text}\n\n"Changes: $($Log.Count), VM: $([bool] $vm)"\n'
     ended = subprocess.run(
         [*COMMAND, "-Command", "-"], input=typed.encode(), env=variables, capture_output=True, timeout=300, check=False
@@ -141,7 +141,7 @@ def test_powershell_itself_reads_the_block_to_its_end_before_it_runs_any_of_it(t
 
 
 @pytest.mark.thorough
-def test_error_of_a_module_stops_the_block_although_it_throws_nothing(real: StandInCluster) -> None:
+def test_error_of_a_module_stops_the_block_although_it_throws_nothing(real: MockCluster) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, PauseNode(NODE1), PauseNode(NODE2))
     real.begin(state_of(cluster), text, cluster.profile.name, complains="Suspend-ClusterNode")
@@ -153,9 +153,7 @@ def test_error_of_a_module_stops_the_block_although_it_throws_nothing(real: Stan
 @pytest.mark.parametrize(
     "notes", ["Two\n\nlines\twith a tab", "\u2018$(a)\u2019 \u2013 `\"#' \u201c\u00e4\U0001f600\u201d"]
 )
-def test_text_arrives_as_it_is_without_characters_that_a_console_takes_for_keys(
-    notes: str, real: StandInCluster
-) -> None:
+def test_text_arrives_as_it_is_without_characters_that_a_console_takes_for_keys(notes: str, real: MockCluster) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, SetNotes(OFF, notes))
     assert all(line.strip() and re.fullmatch("[ -~\u00e4]*", line) for line in text.split("\n"))
@@ -165,7 +163,7 @@ def test_text_arrives_as_it_is_without_characters_that_a_console_takes_for_keys(
 
 
 @pytest.mark.thorough
-def test_requests_on_one_vm_are_all_checked_before_the_first(real: StandInCluster) -> None:
+def test_requests_on_one_vm_are_all_checked_before_the_first(real: MockCluster) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, RemoveDisk(OFF, _DATA), SetNotes(RUNS, "a"), RemoveDisk(OFF, (Controller.IDE, 0, 0)))
     real.begin(state_of(cluster), text, cluster.profile.name)
@@ -177,7 +175,7 @@ def test_requests_on_one_vm_are_all_checked_before_the_first(real: StandInCluste
 
 @pytest.mark.thorough
 def test_second_drain_is_checked_after_the_first_and_no_drain_resumes_the_pause_of_somebody_else(
-    real: StandInCluster,
+    real: MockCluster,
 ) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, DrainNode(NODE1), DrainNode(NODE2))
@@ -189,7 +187,7 @@ def test_second_drain_is_checked_after_the_first_and_no_drain_resumes_the_pause_
 
 
 @pytest.mark.thorough
-def test_history_is_copied_as_one_block_whose_steps_build_on_each_other(real: StandInCluster) -> None:
+def test_history_is_copied_as_one_block_whose_steps_build_on_each_other(real: MockCluster) -> None:
     new_vm = NewVm("New", NEW_ID, NODE2, size_bytes=GIB, volume=VOLUME1)
     created = lab_after(record_of(), (new_vm,)).world.cluster.last_vm_id
     requests = (new_vm, StartVm(created), ShutDownVm(RUNS), DrainNode(NODE2), LiveMigrate(created, NODE3))
@@ -216,7 +214,7 @@ def test_history_is_copied_as_one_block_whose_steps_build_on_each_other(real: St
         ("$Real.vms[0].role.possible = @('NODE1')", "(Drains)"),
     ],
 )
-def test_copy_has_the_first_checks_that_concern_it(trouble: str, error: str, real: StandInCluster) -> None:
+def test_copy_has_the_first_checks_that_concern_it(trouble: str, error: str, real: MockCluster) -> None:
     cluster = Cluster(record_of())
     text = copied(cluster, ShutDownNode(NODE1))
     real.begin(state_of(cluster), text, cluster.profile.name)
@@ -228,7 +226,7 @@ def test_copy_has_the_first_checks_that_concern_it(trouble: str, error: str, rea
 
 
 @pytest.mark.thorough
-def test_copy_notices_every_property_that_was_not_set(real: StandInCluster) -> None:
+def test_copy_notices_every_property_that_was_not_set(real: MockCluster) -> None:
     for case in (case for case in CASES if case.profile == "2025"):
         cluster = _imported(case)
         if _SETS_PROPERTY.search(case.request.statements(cluster)):
@@ -237,7 +235,7 @@ def test_copy_notices_every_property_that_was_not_set(real: StandInCluster) -> N
             assert "', not '" in "".join(real.paste(text)[0].errors), _name(case)
 
 
-def test_block_for_another_window_names_its_cluster_and_stops_at_an_error(real: StandInCluster) -> None:
+def test_block_for_another_window_names_its_cluster_and_stops_at_an_error(real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(domain="corp.example"), ShutDownCluster())
     block = rehearsal.runbook.steps[0].instructions[-1]
     assert "Stop-Cluster -Cluster 'TEST.corp.example' " in block
@@ -247,7 +245,7 @@ def test_block_for_another_window_names_its_cluster_and_stops_at_an_error(real: 
     assert "whatever -Cluster says" in real.run(Cluster="OTHER", WhatIf=True).said
 
 
-def test_stopped_cluster_is_started_and_resumed_through_one_of_its_nodes(real: StandInCluster) -> None:
+def test_stopped_cluster_is_started_and_resumed_through_one_of_its_nodes(real: MockCluster) -> None:
     cluster = lab_after(record_of(), (ShutDownNode(NODE2), ShutDownCluster())).world.cluster
     block = step_of(StartCluster(), cluster).instructions[-1]
     assert "'*-ClusterNode:Cluster' = 'NODE1' }; FailoverClusters\\Start-Cluster -Name 'NODE1';" in block

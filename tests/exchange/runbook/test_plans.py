@@ -1,4 +1,4 @@
-"""The runbook of a maintenance plan follows each of its choices, on the stand-in cluster."""
+"""The runbook of a maintenance plan follows each of its choices, on the mock cluster."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.runbook.transcript import night_of
 from hvgui.lab.batch.runbook import runbook_of_plan
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
+from mock_cluster import MockCluster, Run
 from pool_labs import pool_record
 from powershell_checker import check_powershell
-from powershell_stand_ins import Run, StandInCluster
 from runbook_labs import NAME, Rehearsed, record_of, rehearsed
 
 pytestmark = pytest.mark.thorough
@@ -32,7 +32,7 @@ TIMES: dict[str, Any] = {"install_seconds": 120.0, "restart_seconds": 60.0}
 WORK = "function global:Update-Node($Node) { $global:Log.Add('work'); $Real.seconds += 700 }"
 
 
-def start(real: StandInCluster, found: Rehearsed, arguments: dict[str, Any] | None = None, **quirks: Any) -> Run:
+def start(real: MockCluster, found: Rehearsed, arguments: dict[str, Any] | None = None, **quirks: Any) -> Run:
     real.begin(found.before, found.script, found.profile, **quirks)
     real.do(WORK)
     return real.run(**(arguments or {}))
@@ -57,7 +57,7 @@ def night() -> Rehearsed:
     return rehearsed(record_of(), PatchNodes((NODE1, NODE2), **TIMES))
 
 
-def test_transcript_has_install_and_restart_apart(night: Rehearsed, real: StandInCluster) -> None:
+def test_transcript_has_install_and_restart_apart(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, {"Work": "Update-Node"}, restartSeconds=400)
     assert (run.code, run.commands) == (0, [DRAIN, "work", RESTART, RESUME] * 2), run.said
     found = night_of(real.state()["transcript"])
@@ -69,7 +69,7 @@ def test_transcript_has_install_and_restart_apart(night: Rehearsed, real: StandI
     ]
 
 
-def test_operator_installs_without_work_also_in_a_continued_run(night: Rehearsed, real: StandInCluster) -> None:
+def test_operator_installs_without_work_also_in_a_continued_run(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, answer="")
     assert run.code == 1 and RESTART not in run.commands, "no restart until the installation is confirmed"
     assert start(real, night, fails=RESUME, restartSeconds=400, byHand="$Real.seconds += 500").code == 1
@@ -84,7 +84,7 @@ def test_operator_installs_without_work_also_in_a_continued_run(night: Rehearsed
     assert "20 min of them for interruptions" in found.summary
 
 
-def test_script_asks_before_a_drain_if_the_rest_does_not_fit(night: Rehearsed, real: StandInCluster) -> None:
+def test_script_asks_before_a_drain_if_the_rest_does_not_fit(night: Rehearsed, real: MockCluster) -> None:
     state = saved_world.snapshot(new_world(record_of(), 1))
     planned = night._replace(
         runbook=runbook_of_plan(state, 0, [PatchNodes((NODE1, NODE2), **TIMES)], end_ns=20 * MINUTE_NS)
@@ -106,7 +106,7 @@ def test_script_asks_before_a_drain_if_the_rest_does_not_fit(night: Rehearsed, r
     [("2025", Unmovable.SHUT_DOWN, "Shut down", "Stop-VM"), ("2019", Unmovable.SAVE, "Save", "Save-VM")],
 )
 def test_vm_that_cannot_move_is_stopped_and_started_on_its_node(
-    profile: str, unmovable: Unmovable, verb: str, stop: str, real: StandInCluster
+    profile: str, unmovable: Unmovable, verb: str, stop: str, real: MockCluster
 ) -> None:
     found = rehearsed(tied(profile), PatchNodes((NODE1,), failback=False, unmovable=unmovable, **TIMES))
     assert (titles(found)[0], titles(found)[-1]) == (f"{verb} {NAME} and drain NODE1", f"Resume NODE1 and start {NAME}")
@@ -130,7 +130,7 @@ def pair() -> Rehearsed:
     return rehearsed(generate_cluster(5, 5, PROFILES["2022"]), PatchNodes((NODE1, NODE2), at_once=2, **TIMES))
 
 
-def test_nodes_of_a_batch_install_and_restart_together(pair: Rehearsed, real: StandInCluster, tmp_path: Path) -> None:
+def test_nodes_of_a_batch_install_and_restart_together(pair: Rehearsed, real: MockCluster, tmp_path: Path) -> None:
     # Each waits for the other, so they can only finish if they run at the same time.
     work = tmp_path / "update.ps1"
     work.write_text(
@@ -150,7 +150,7 @@ def test_nodes_of_a_batch_install_and_restart_together(pair: Rehearsed, real: St
     assert "2 ended with exit code 3." in run.said
 
 
-def test_batch_stops_if_one_node_did_not_restart_and_vms_still_return(pair: Rehearsed, real: StandInCluster) -> None:
+def test_batch_stops_if_one_node_did_not_restart_and_vms_still_return(pair: Rehearsed, real: MockCluster) -> None:
     second = pair.cluster.nodes[NODE2].name
     assert f"no change in the boot time of {second}" in start(real, pair, staysUp=second).said
     real.do("$Real.quirks.staysUp = ''")
@@ -158,7 +158,7 @@ def test_batch_stops_if_one_node_did_not_restart_and_vms_still_return(pair: Rehe
     assert places(real.state()) == places(pair.before)
 
 
-def test_vms_move_back_after_the_repair(real: StandInCluster) -> None:
+def test_vms_move_back_after_the_repair(real: MockCluster) -> None:
     request = PatchNodes((NODE1,), repair_wait=RepairWait.BEFORE_FAILBACK, **TIMES)
     found = rehearsed(pool_record(3, vms=3), request)
     assert [title.rpartition(" ")[0] for title in titles(found)[-3:]] == [
@@ -172,7 +172,7 @@ def test_vms_move_back_after_the_repair(real: StandInCluster) -> None:
     assert "isn't back on" in start(real, found, ignores=MOVE).said
 
 
-def test_upgrade_of_a_batch_installs_once_and_adds_both(real: StandInCluster) -> None:
+def test_upgrade_of_a_batch_installs_once_and_adds_both(real: MockCluster) -> None:
     found = rehearsed(generate_cluster(5, 5, PROFILES["2022"]), UpgradeNodes((NODE1, NODE2), at_once=2, **TIMES))
     assert [step.duration for step in found.runbook.steps[1:]] == ["2 min", "1 min"]
     run = start(real, found, byHand="$Real.nodes.Values.ForEach({ $_.BuildNumber = 26100 }); $Real.seconds += 3000")

@@ -1,4 +1,4 @@
-"""Runbooks for Storage Spaces Direct, on the stand-in cluster: new volumes, repair speed and maintenance."""
+"""Runbooks for Storage Spaces Direct, on the mock cluster: new volumes, repair speed and maintenance."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from hvgui.requests.storage.pool import (
     EnableStorageMaintenance,
     SetRepairSpeed,
 )
+from mock_cluster import MockCluster, Run
 from pool_labs import pool_record
 from powershell_checker import check_powershell
-from powershell_stand_ins import Run, StandInCluster
 from runbook_labs import Rehearsed, rehearsed
 
 ONE_NODE = ["Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"]
 NAME = "Anna's $data"
 
 
-def start(real: StandInCluster, found: Rehearsed, first: str = "", **quirks: Any) -> Run:
+def start(real: MockCluster, found: Rehearsed, first: str = "", **quirks: Any) -> Run:
     """Run the script against a cluster with another name, which no command may bypass."""
     real.begin(found.before, found.script, found.profile, **quirks)
     real.do(f"$global:RunsOn = 'PC'; $Real.cluster.Name = 'TEST'; {first}")
@@ -47,7 +47,7 @@ def night() -> Rehearsed:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("resiliency", Resiliency)
-def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: StandInCluster) -> None:
+def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: MockCluster) -> None:
     record = pool_record(2 if resiliency.is_nested else 4, resiliency)
     request = CreateVolume(NAME, TIB, resiliency, 0.25)
     check_powershell(request.statements(Cluster(record)), "2025")
@@ -73,7 +73,7 @@ def test_volume_is_created_as_in_the_lab(resiliency: Resiliency, real: StandInCl
     ids=["name is taken", "template is weaker"],
 )
 def test_volume_that_would_differ_stops_the_script(
-    first: str, commands: list[str], sentence: str, real: StandInCluster
+    first: str, commands: list[str], sentence: str, real: MockCluster
 ) -> None:
     run = start(real, rehearsed(pool_record(), CreateVolume("New", TIB, Resiliency.MIRROR_PARITY)), first)
     assert (run.code, run.commands) == (1, commands)
@@ -92,7 +92,7 @@ def test_volume_that_would_differ_stops_the_script(
     ids=lambda one: type(one).__name__,
 )
 def test_step_does_what_the_lab_did_and_notices_a_command_without_effect(
-    request_: Request, given: tuple[Request, ...], real: StandInCluster
+    request_: Request, given: tuple[Request, ...], real: MockCluster
 ) -> None:
     found = rehearsed(pool_record(), request_, given=given)
     run = start(real, found)
@@ -105,7 +105,7 @@ def test_step_does_what_the_lab_did_and_notices_a_command_without_effect(
 
 
 @pytest.mark.thorough
-def test_maintenance_waits_for_each_repair(night: Rehearsed, real: StandInCluster) -> None:
+def test_maintenance_waits_for_each_repair(night: Rehearsed, real: MockCluster) -> None:
     check_powershell(PatchNodes().statements(night.cluster), "2025")
     run = start(real, night, repairs=2)
     state = real.state()
@@ -114,14 +114,14 @@ def test_maintenance_waits_for_each_repair(night: Rehearsed, real: StandInCluste
     assert (state["repairing"], state["pool"]["inMaintenance"]) == (0, [])
 
 
-def test_failed_drive_keeps_the_first_node_in_the_cluster(night: Rehearsed, real: StandInCluster) -> None:
+def test_failed_drive_keeps_the_first_node_in_the_cluster(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "$Real.pool.drives[-1].status = 'Lost Communication'")
     assert (run.code, run.commands) == (1, [])
     assert "Preflight failed (Pool): The drive 2/6 is 'Lost Communication'." in run.said
 
 
 @pytest.mark.thorough
-def test_drive_that_fails_after_the_drain_prevents_the_restart(night: Rehearsed, real: StandInCluster) -> None:
+def test_drive_that_fails_after_the_drain_prevents_the_restart(night: Rehearsed, real: MockCluster) -> None:
     assert start(real, night, fails="Restart-Computer").commands == ONE_NODE[:2]
     real.do("$Real.quirks.fails = ''; $Real.pool.drives[-1].status = 'Lost Communication'")
     run = real.run(Cluster="TEST", From=2)

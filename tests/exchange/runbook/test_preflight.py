@@ -20,9 +20,9 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.lifecycle import ShutDownVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.settings import SetNotes
+from mock_cluster import PWSH, MockCluster, Run, run_with_file
 from patch_nights import night_record
 from powershell_program import WHY_NOT
-from powershell_stand_ins import PWSH, Run, StandInCluster, run_with_file
 from runbook_labs import OFF, RUNS, Rehearsed, record_of, rehearsed
 
 OFFLINE = "$Real.disks['Cluster Virtual Disk (Volume2)'].State = 'Offline'"
@@ -64,13 +64,13 @@ def night() -> Rehearsed:
     return rehearsed(record, PatchNodes((NODE1,), offline_seconds=1.0))
 
 
-def start(real: StandInCluster, found: Rehearsed, first: str = "", **arguments: Any) -> Run:
+def start(real: MockCluster, found: Rehearsed, first: str = "", **arguments: Any) -> Run:
     real.begin(found.before, found.script, found.profile)
     real.do(first)
     return real.run(**arguments)
 
 
-def test_cluster_that_is_as_in_the_lab_passes_every_subject(night: Rehearsed, real: StandInCluster) -> None:
+def test_cluster_that_is_as_in_the_lab_passes_every_subject(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, as_file=True, WhatIf=True)
     subjects = "Folder, Nodes, Witness, Settings, WinRM, DCOM, Volumes, Pool, Faults, Updater, Drains, VMs"
     assert (run.code, re.findall("Preflight .*", run.said)) == (0, [f"Preflight passed: {subjects}."])
@@ -78,7 +78,7 @@ def test_cluster_that_is_as_in_the_lab_passes_every_subject(night: Rehearsed, re
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("is_preview", [True, False])
-def test_every_fault_is_listed_at_once(is_preview: bool, night: Rehearsed, real: StandInCluster) -> None:
+def test_every_fault_is_listed_at_once(is_preview: bool, night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, "; ".join(FAULTS), as_file=True, WhatIf=is_preview, Work="missing.ps1")
     assert (run.code, run.commands, real.state()["notes"]) == (1, [], {})
     assert [text for text in (*FAULTS.values(), "failed (Work)") if f"Preflight {text}" not in run.said] == [], run.said
@@ -99,12 +99,12 @@ def test_preview_with_file_finds_a_fault(night: Rehearsed, tmp_path: Path) -> No
     ("command", "subject"),
     [("Get-VM", "Drains"), ("Get-PhysicalDisk", "Pool"), ("Get-ClusterSharedVolumeState", "Volumes")],
 )
-def test_no_subject_passes_without_its_data(command: str, subject: str, night: Rehearsed, real: StandInCluster) -> None:
+def test_no_subject_passes_without_its_data(command: str, subject: str, night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, f"$Real.quirks.silent = '{command}'", WhatIf=True)
     assert (run.code, f"Preflight failed ({subject})" in run.said) == (1, True), run.said
 
 
-def test_vms_that_would_stay_on_a_later_node_stop_the_night_before_it_begins(real: StandInCluster) -> None:
+def test_vms_that_would_stay_on_a_later_node_stop_the_night_before_it_begins(real: MockCluster) -> None:
     found = rehearsed(record_of(), PatchNodes((NODE1, NODE2), offline_seconds=1.0))
     ties = {
         "$Real.vms[3].ComputerName, $Real.vms[3].State = 'NODE2', 'Running'": "TEST02 isn't clustered and would go",
@@ -122,7 +122,7 @@ def test_vms_that_would_stay_on_a_later_node_stop_the_night_before_it_begins(rea
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(("system", "count"), [("Azure Stack HCI", 3), ("Windows Server 2025 Azure Edition", 0)])
-def test_what_azure_local_forbids_is_a_warning_in_lab_and_script(system: str, count: int, real: StandInCluster) -> None:
+def test_what_azure_local_forbids_is_a_warning_in_lab_and_script(system: str, count: int, real: MockCluster) -> None:
     nodes = tuple(replace(node, installation=replace(node.installation, system=system)) for node in record_of().nodes)
     allowed = (LiveMigrate(RUNS, NODE2), SetMemory(OFF, MemorySettings(GIB, GIB, 2 * GIB, dynamic=True)))
     forbidden = (SetAdapter(OFF, vlan=7), SetProcessors(OFF, 4), ShutDownVm(RUNS))
@@ -132,7 +132,7 @@ def test_what_azure_local_forbids_is_a_warning_in_lab_and_script(system: str, co
     assert len(re.findall(r"warning \(Step [3-5]\): If Azure Arc", start(real, found, WhatIf=True).said)) == count
 
 
-def test_constrained_language_is_named(night: Rehearsed, real: StandInCluster) -> None:
+def test_constrained_language_is_named(night: Rehearsed, real: MockCluster) -> None:
     constrained = """$shell = [powershell]::Create()
     $shell.Runspace.SessionStateProxy.LanguageMode = 'ConstrainedLanguage'
     $null = $shell.AddScript($question.given).Invoke(); "$($shell.Streams.Information) $($shell.Streams.Error)" """
@@ -149,8 +149,8 @@ def test_constrained_language_is_named(night: Rehearsed, real: StandInCluster) -
     ],
     ids=["tonight", "later", "disabled"],
 )
-def test_schedule_of_cluster_aware_updating(schedule: str, said: str, night: Rehearsed, real: StandInCluster) -> None:
-    # The stand-in's clock shows Monday, 4 January 2027, 13:46.
+def test_schedule_of_cluster_aware_updating(schedule: str, said: str, night: Rehearsed, real: MockCluster) -> None:
+    # The mock's clock shows Monday, 4 January 2027, 13:46.
     role = f"$Real.updater.role = @{{ StartDate = [datetime] '2020-01-01 13:48'; {schedule} }}"
     assert said in start(real, night, role, WhatIf=True).said
 
@@ -167,7 +167,7 @@ def test_schedule_of_cluster_aware_updating(schedule: str, said: str, night: Reh
     ids=["slow drive", "offline disk", "drives in maintenance", "no witness"],
 )
 def test_drain_names_the_cause_within_minutes_if_the_preflight_is_overruled(
-    first: str, ignored: str, said: str, night: Rehearsed, real: StandInCluster
+    first: str, ignored: str, said: str, night: Rehearsed, real: MockCluster
 ) -> None:
     run = start(real, night, first, Ignore=ignored)
     assert (run.code, run.commands) == (1, [])
@@ -176,13 +176,13 @@ def test_drain_names_the_cause_within_minutes_if_the_preflight_is_overruled(
 
 
 @pytest.mark.thorough
-def test_offline_volume_and_slow_drive_can_be_accepted_by_name(night: Rehearsed, real: StandInCluster) -> None:
+def test_offline_volume_and_slow_drive_can_be_accepted_by_name(night: Rehearsed, real: MockCluster) -> None:
     run = start(real, night, f"{OFFLINE}; {SLOW}", Ignore="Volume2,1/6")
     assert (run.code, real.state()["harm"]) == (0, []), run.said
     assert start(real, night, "$Real.pool.drives[-1].status = 'Lost Communication'", Ignore="1/6,Pool").commands == []
 
 
-def test_runbook_that_takes_no_node_out_is_only_warned(real: StandInCluster) -> None:
+def test_runbook_that_takes_no_node_out_is_only_warned(real: MockCluster) -> None:
     run = start(real, rehearsed(record_of(), SetNotes(OFF, "new")), "$Real.cluster.S2DEnabled = 1")
     assert (run.code, run.commands) == (0, ["Set-VM"])
     assert "Preflight warning (Settings): S2DEnabled is 1" in run.said

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from runbook_sequences import run_sequence
 
 
@@ -17,9 +17,7 @@ from runbook_sequences import run_sequence
 @pytest.mark.parametrize(
     ("seed", "covered"), [(1, "Capacity: shrink"), (21, "Health: PowerOnNode"), (30, "Health: SetMoveType")]
 )
-def test_cluster_equals_the_lab_after_its_runbook(
-    seed: int, covered: str, real: StandInCluster, tmp_path: Path
-) -> None:
+def test_cluster_equals_the_lab_after_its_runbook(seed: int, covered: str, real: MockCluster, tmp_path: Path) -> None:
     result = run_sequence(real, seed, tmp_path)
     assert result.faults == []
     assert covered in result.covered and result.changed_meanwhile

@@ -30,11 +30,11 @@ from hvgui.requests.vms.import_and_clone import RecordExport
 from hvgui.requests.vms.lifecycle import SaveVm
 from hvgui.requests.vms.settings import SetAutomaticActions
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
+from mock_cluster import MockCluster
+from mock_state import state_of
 from pasted_text import ANSWERS, copied, real_state
-from powershell_stand_ins import StandInCluster
 from runbook_cases import CASES, OLD, Case, with_vm
 from runbook_labs import ALONE, ALONE_OFF, OFF, RUNS, lab_after, record_of
-from stand_in_state import state_of
 from storage_labs import VOLUME1, VOLUME2
 
 _WRITES = re.compile(r"\b(New-VHD|Export-VM\w*|Import-VM|Move-VM(Storage)?|Checkpoint-VM|Start-VM)\b(?!\w)")
@@ -74,13 +74,13 @@ def _guards_and_commands(case: Case) -> tuple[Cluster, tuple[str, ...], str]:
 
 
 @pytest.mark.thorough
-def test_every_step_that_writes_ends_its_guards_with_one_that_stops_it_on_full_storage(real: StandInCluster) -> None:
+def test_every_step_that_writes_ends_its_guards_with_one_that_stops_it_on_full_storage(real: MockCluster) -> None:
     tried = set()
     for case in (*(case for case in CASES if case.profile != OLD), *_ON_LOCAL_DRIVES):
         cluster, guards, commands = _guards_and_commands(case)
         # A restart finds its memory file in place.
         writes = _WRITES.search(commands) and not re.match("(?s).*Stop-VM.*Start-VM", commands)
-        # The stand-in has one file for all checkpoints of a disk. test_merge_space.py has whole trees.
+        # The mock has one file for all checkpoints of a disk. test_merge_space.py has whole trees.
         merges = "-IncludeAllChildSnapshots" in commands and case.given
         if not writes and not merges and case not in _ON_LOCAL_DRIVES:
             continue
@@ -107,7 +107,7 @@ def test_every_step_that_writes_ends_its_guards_with_one_that_stops_it_on_full_s
     ],
     ids=_name,
 )
-def test_guard_measures_files_that_have_grown_since_the_reading(case: Case, real: StandInCluster) -> None:
+def test_guard_measures_files_that_have_grown_since_the_reading(case: Case, real: MockCluster) -> None:
     cluster = lab_after(case.record(), case.given).world.cluster
     text = copied(cluster, case.request)
     for file_bytes, fits in ((8 * MIB, True), (400 * MIB, False)):
@@ -136,7 +136,7 @@ _SAVING = (
     ],
     ids=_name,
 )
-def test_whatever_saves_a_vm_checks_the_space_in_the_lab_and_in_its_script(case: Case, real: StandInCluster) -> None:
+def test_whatever_saves_a_vm_checks_the_space_in_the_lab_and_in_its_script(case: Case, real: MockCluster) -> None:
     cluster = Cluster(case.record())
     text = copied(cluster, case.request)
     full = _on_full_volumes(cluster)
@@ -195,7 +195,7 @@ def _minds_space(case: Case, cluster: Cluster) -> bool:
     ],
 )
 def test_space_is_that_of_the_volume_which_holds_the_path(
-    megabytes_by_path: dict[str, int], error: str, real: StandInCluster
+    megabytes_by_path: dict[str, int], error: str, real: MockCluster
 ) -> None:
     cluster = Cluster(record_of())
     sizes = ", ".join(f"{megabytes}MB" for megabytes in megabytes_by_path.values())

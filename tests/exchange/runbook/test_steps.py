@@ -41,11 +41,11 @@ from hvgui.requests.vms.lifecycle import (
 )
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import RevertVm
+from mock_cluster import MockCluster
+from mock_state import State, differences, state_of
 from pasted_text import real_state
-from powershell_stand_ins import StandInCluster
 from runbook_cases import CASES, MANUAL_CASES, NEW_ID, OLD, Case
 from runbook_labs import OFF, RUNS, Rehearsed, record_of, rehearsed
-from stand_in_state import State, differences, state_of
 from storage_labs import SAN, SPARE
 
 
@@ -53,7 +53,7 @@ def _name(case: Case) -> str:
     return f"{case.request.__struct_config__.tag}-{case.profile}"
 
 
-def _begin(real: StandInCluster, found: Rehearsed, case: Case, **quirks: Any) -> None:
+def _begin(real: MockCluster, found: Rehearsed, case: Case, **quirks: Any) -> None:
     state = real_state(found.cluster, case.request)
     real.begin(state, found.script, found.profile, byHand=case.by_hand, **quirks)
 
@@ -66,7 +66,7 @@ def _all_differences(real: State, lab: State) -> dict[str, Any]:
     return differences(real, lab) | {place: pair for place, pair in pairs.items() if pair[0] != pair[1]}
 
 
-def _differences(real: StandInCluster, found: Rehearsed, case: Case) -> dict[str, Any]:
+def _differences(real: MockCluster, found: Rehearsed, case: Case) -> dict[str, Any]:
     wrong = _all_differences(real.state(), found.after)
     free: tuple[str, ...] = ("D:\\Export\\",)
     if isinstance(case.request, (*CHOSEN_BY_CLUSTER, EvictNode, StartClusterService, AddNode, ResumeNode)):
@@ -80,7 +80,7 @@ def _differences(real: StandInCluster, found: Rehearsed, case: Case) -> dict[str
 
 @pytest.mark.quick_cases("live-migrate-2025_0")
 @pytest.mark.parametrize("case", CASES, ids=_name)
-def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case: Case, real: StandInCluster) -> None:
+def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case: Case, real: MockCluster) -> None:
     found = rehearsed(case.record(), case.request, given=case.given)
     assert found.runbook.steps, found.runbook.left_out
     assert _all_differences(found.before, found.after) or isinstance(
@@ -103,7 +103,7 @@ def test_step_does_what_the_lab_did_and_notices_each_command_without_effect(case
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("profile", ["2025", OLD])
-def test_script_runs_exactly_as_it_is_written(profile: str, real: StandInCluster) -> None:
+def test_script_runs_exactly_as_it_is_written(profile: str, real: MockCluster) -> None:
     """The other tests share the functions at its end."""
     case = Case(PatchNodes((NODE1,), offline_seconds=1.0), profile=profile)
     found = rehearsed(record_of(profile), case.request)
@@ -121,7 +121,7 @@ def test_every_request_that_can_be_a_step_has_a_case() -> None:
 
 @pytest.mark.quick_cases("create-lun-2025")
 @pytest.mark.parametrize("case", MANUAL_CASES, ids=_name)
-def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real: StandInCluster) -> None:
+def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real: MockCluster) -> None:
     rehearsal = rehearsed(case.record(), case.request, given=case.given)
     (step,) = rehearsal.runbook.steps
     assert (step.is_by_hand, step.run[-1], step.duration) == (True, BY_HAND, "by hand")
@@ -147,7 +147,7 @@ def test_manual_step_sends_nothing_and_accepts_what_the_lab_did(case: Case, real
     ],
     ids=lambda one: type(one).__name__,
 )
-def test_manual_step_waits_until_it_is_confirmed(request_: Request, profile: str, real: StandInCluster) -> None:
+def test_manual_step_waits_until_it_is_confirmed(request_: Request, profile: str, real: MockCluster) -> None:
     found = rehearsed(record_of(profile), request_)
     assert found.runbook.steps[0].is_by_hand
     real.begin(found.before, found.script, profile, answer="")
@@ -157,7 +157,7 @@ def test_manual_step_waits_until_it_is_confirmed(request_: Request, profile: str
     assert found.runbook.steps[0].instructions[0] in run.said
 
 
-def test_manual_step_is_verified_where_the_cluster_allows(real: StandInCluster) -> None:
+def test_manual_step_is_verified_where_the_cluster_allows(real: MockCluster) -> None:
     found = rehearsed(record_of(), Generalise(RUNS))
     real.begin(found.before, found.script, found.profile)
     assert "Step 1 failed: The state of" in real.run().said

@@ -35,7 +35,7 @@ from hvgui.requests.vms.memory_and_processors import ResizeVm, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from runbook_cases import CASES, MANUAL_CASES, NEW_ID, NODE1, NODE2, NODE3, Case, with_vm
 from runbook_labs import ALONE, OFF, RUNS, lab_after, record_of, rehearsed
 from storage_labs import VOLUME1, VOLUME2
@@ -171,7 +171,7 @@ def test_restart_of_a_node_depends_on_its_drain() -> None:
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("way", ["-From", "not saved", "whole"])
-def test_script_warns_if_it_runs_without_a_step_that_is_needed(way: str, real: StandInCluster) -> None:
+def test_script_warns_if_it_runs_without_a_step_that_is_needed(way: str, real: MockCluster) -> None:
     rehearsal = rehearsed(record_of(), ShutDownVm(RUNS), SetProcessors(RUNS, 4))
     runbook = rehearsal.runbook.only({2} if way == "not saved" else {1, 2})
     real.begin(rehearsal.before, runbook_script(runbook), rehearsal.profile)

@@ -35,7 +35,7 @@ from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.shipped import shipped_file
-from stand_in import StandInSession
+from mock_session import MockSession
 
 
 def _choose(window: MainWindow, *refs: Ref) -> None:
@@ -171,7 +171,7 @@ def test_a_disabled_command_says_why(window: MainWindow, office_bridge: Bridge) 
 
 @pytest.mark.thorough
 def test_command_on_several_vms_names_those_it_skips_first(
-    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession, qtbot: QtBot
+    window: MainWindow, office_bridge: Bridge, mock_session: MockSession, qtbot: QtBot
 ) -> None:
     running, off = _of_state(office_bridge, VmState.RUNNING), _of_state(office_bridge, VmState.OFF)
     _choose(window, running, off)
@@ -184,32 +184,32 @@ def test_command_on_several_vms_names_those_it_skips_first(
     window.registry.give(BY_ID["vm.shut-down"])
     dialog = window.findChild(QuestionDialog)
     assert isinstance(dialog, QuestionDialog)
-    assert stand_in.submitted == []
+    assert mock_session.submitted == []
     dialog.accept()
-    assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["shut-down"]
+    assert [type(one).__struct_config__.tag for one in mock_session.submitted] == ["shut-down"]
 
 
 @pytest.mark.thorough
 def test_destructive_command_asks_and_can_be_canceled(
-    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     _choose(window, _of_state(office_bridge, VmState.RUNNING))
     window.registry.give(BY_ID["vm.turn-off"])
     dialog = window.findChild(QuestionDialog)
     assert isinstance(dialog, QuestionDialog)
     dialog.reject()
-    assert stand_in.submitted == []
+    assert mock_session.submitted == []
 
 
 @pytest.mark.thorough
 def test_target_submenu_shows_ratings_and_reasons(
-    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     vms = office_bridge.cluster.vms.values()
     ref = next(vm_ref(vm.id) for vm in vms if vm.state is VmState.OFF and vm.possible_owners is None)
     owner = office_bridge.cluster.vms[ref.vm].owner
     down = next(node for node in office_bridge.cluster.nodes.values() if node.id != owner)
-    stand_in.put(msgspec.structs.replace(down, state=NodeState.DOWN))
+    mock_session.put(msgspec.structs.replace(down, state=NodeState.DOWN))
     office_bridge.tick()
     _choose(window, ref)
     menu = ChoiceMenu(BY_ID["vm.start-on"], window.registry, window)
@@ -221,23 +221,23 @@ def test_target_submenu_shows_ratings_and_reasons(
     able = next(action for action in actions.values() if action.isEnabled())
     assert "★" in able.text()
     able.trigger()
-    assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["start"]
+    assert [type(one).__struct_config__.tag for one in mock_session.submitted] == ["start"]
 
 
 def test_cancel_acts_on_the_task_of_a_vm_and_on_a_task(
-    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     vm = office_bridge.cluster.vms[_of_state(office_bridge, VmState.RUNNING).vm]
     target = NodeId((vm.owner + 1) % 3)
     task = Task(TaskId(0), TaskKind.LIVE_MIGRATION, vm.id, vm.owner, target, TaskState.RUNNING, Phase.COPYING, 0, 0)
-    stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
+    mock_session.put(task, msgspec.structs.replace(vm, task=task.id))
     office_bridge.tick()
     for ref in (vm_ref(vm.id), Ref(Kind.TASK, task.id)):
         _choose(window, ref)
         assert verdict(BY_ID["task.cancel"], window.context).enabled
         window.registry.give(BY_ID["task.cancel"])
-    assert len(stand_in.submitted) == 2
-    stand_in.put(msgspec.structs.replace(task, phase=Phase.BLACKOUT))
+    assert len(mock_session.submitted) == 2
+    mock_session.put(msgspec.structs.replace(task, phase=Phase.BLACKOUT))
     office_bridge.tick()
     assert "Can't cancel" in verdict(BY_ID["task.cancel"], window.context).reason
 
@@ -279,9 +279,9 @@ def test_the_palette_lists_every_command_and_the_targets(window: MainWindow, off
 
 
 @pytest.mark.thorough
-def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge, mock_session: MockSession) -> None:
     _choose(window, vm_ref(0), vm_ref(1))
-    stand_in.remove(VmId(0))
+    mock_session.remove(VmId(0))
     office_bridge.tick()
     assert window.panes is not None
     window.panes.cluster_view.flush()
@@ -301,7 +301,7 @@ def test_confirmation_button_promises_no_further_dialog(window: MainWindow, offi
 
 
 def test_delete_takes_the_files_only_while_its_option_is_selected(
-    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     window.registry.give(BY_ID["vm.delete"])
@@ -311,7 +311,7 @@ def test_delete_takes_the_files_only_while_its_option_is_selected(
         assert [one.delete_files for one in dialog.review.ready] == [is_selected]
         assert ("permanently deleted" in dialog.answer.text) is is_selected
     dialog.accept()
-    assert [one.delete_files for one in stand_in.submitted] == [True]
+    assert [one.delete_files for one in mock_session.submitted] == [True]
 
 
 def test_palette_puts_the_exact_name_first_and_finds_objects(window: MainWindow, office_bridge: Bridge) -> None:
@@ -447,7 +447,7 @@ def test_palette_forgives_typos_and_finds_the_cluster_and_the_guide(
 
 @pytest.mark.thorough
 def test_palette_asks_for_the_object_and_says_what_is_not_possible(
-    qtbot: QtBot, window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     _choose(window, Ref(Kind.CLUSTER))
     window.registry.actions["edit.palette"].trigger()
@@ -470,9 +470,9 @@ def test_palette_asks_for_the_object_and_says_what_is_not_possible(
     )
     enter(off.name)
     assert off.name in words.text()
-    assert stand_in.submitted == []
+    assert mock_session.submitted == []
     enter(running.name)
-    assert [(type(one).__name__, one.vm) for one in stand_in.submitted] == [("ShutDownVm", running.id)]  # type: ignore[attr-defined]
+    assert [(type(one).__name__, one.vm) for one in mock_session.submitted] == [("ShutDownVm", running.id)]  # type: ignore[attr-defined]
     assert not palette.isVisible()
 
 

@@ -46,7 +46,7 @@ from hvgui.requests.checks import disk_plan
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from stand_in import StandInSession
+from mock_session import MockSession
 
 MAX_CHECKS = 1_000
 """Per turn of the event loop, which may run a slice of several jobs."""
@@ -103,15 +103,15 @@ def turns(monkeypatch: pytest.MonkeyPatch, qapp: QApplication) -> Iterator[Turns
 
 
 @pytest.fixture
-def session() -> StandInSession:
+def session() -> MockSession:
     """16 nodes and 1,000 VMs, some of them not running, on the release with the most commands."""
     draw, record = random.Random(7), on_release(sample("r2-maximum"), PROFILES["2025"])
     vms = (replace(vm, state=draw.choice(_AT_REST)) if draw.random() < 0.02 else vm for vm in record.vms)
-    return StandInSession(replace(record, vms=tuple(vms)))
+    return MockSession(replace(record, vms=tuple(vms)))
 
 
 @pytest.fixture
-def window(qtbot: QtBot, qapp: QApplication, session: StandInSession) -> Iterator[MainWindow]:
+def window(qtbot: QtBot, qapp: QApplication, session: MockSession) -> Iterator[MainWindow]:
     bridge = Bridge(session)  # type: ignore[arg-type]  # the same interface
     theme = Theme(qapp)
     theme.apply("light")
@@ -196,7 +196,7 @@ def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWin
 
 @pytest.mark.thorough
 def test_command_on_all_vms_is_sent_to_each_eligible_one(
-    qtbot: QtBot, window: MainWindow, turns: Turns, session: StandInSession
+    qtbot: QtBot, window: MainWindow, turns: Turns, session: MockSession
 ) -> None:
     choose_all(window)
     settle(qtbot, window)
@@ -238,7 +238,7 @@ def _verdicts(window: MainWindow) -> dict[str, bool]:
 
 @pytest.mark.thorough
 def test_change_is_noticed_while_other_vms_keep_changing(
-    qtbot: QtBot, window: MainWindow, session: StandInSession
+    qtbot: QtBot, window: MainWindow, session: MockSession
 ) -> None:
     running = tuple(vm_ref(vm.id) for vm in session.cluster.vms.values() if vm.state is VmState.RUNNING)
     window.context.refs = running
@@ -275,7 +275,7 @@ def _calls(act: Callable[[], object]) -> int:
 
 
 def _calls_per_click(qtbot: QtBot, qapp: QApplication, record: ClusterRecord) -> dict[str, int]:
-    bridge = Bridge(StandInSession(record))  # type: ignore[arg-type]  # the same interface
+    bridge = Bridge(MockSession(record))  # type: ignore[arg-type]  # the same interface
     window = MainWindow(Theme(qapp))
     qtbot.addWidget(window)
     window.show_lab(bridge)

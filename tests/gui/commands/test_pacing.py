@@ -42,7 +42,7 @@ from hvgui.gui.tables.tree_model import TreeModel
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.balancing.host_rating import HostRatings
-from stand_in import StandInSession
+from mock_session import MockSession
 
 VM = VmId(0)
 DIALOGS = (
@@ -69,12 +69,12 @@ OTHER_DIALOGS = (
 
 
 @pytest.fixture
-def paced(window: MainWindow, stand_in: StandInSession, monkeypatch: pytest.MonkeyPatch) -> Iterator[MainWindow]:
+def paced(window: MainWindow, mock_session: MockSession, monkeypatch: pytest.MonkeyPatch) -> Iterator[MainWindow]:
     """The window with a VM selected."""
     window.panes.reveal(vm_ref(VM))
     monkeypatch.setattr(Pacing, "is_on", True)
     for question in ("plan", "failure_preview"):
-        monkeypatch.setattr(stand_in, question, lambda *_, **__: Future(), raising=False)
+        monkeypatch.setattr(mock_session, question, lambda *_, **__: Future(), raising=False)
     yield window
     _close_dialogs(window)
 
@@ -210,9 +210,9 @@ def test_command_given_twice_opens_one_window(qtbot: QtBot, paced: MainWindow) -
 @pytest.mark.thorough
 @pytest.mark.parametrize("steps", [0, 1])
 def test_dialog_is_discarded_when_its_vm_is_deleted_meanwhile(
-    paced: MainWindow, office_bridge: Bridge, stand_in: StandInSession, steps: int
+    paced: MainWindow, office_bridge: Bridge, mock_session: MockSession, steps: int
 ) -> None:
-    running = [vm.id for vm in stand_in.cluster.vms.values() if vm.is_running]
+    running = [vm.id for vm in mock_session.cluster.vms.values() if vm.is_running]
     for vm, command in zip(running, (one for one in DIALOGS if one != "file.import-vm"), strict=False):
         paced.panes.reveal(vm_ref(vm))
         paced.notice.dismiss()
@@ -220,7 +220,7 @@ def test_dialog_is_discarded_when_its_vm_is_deleted_meanwhile(
         for _ in range(steps):
             _step(paced)
         assert is_assembling(), command
-        stand_in.remove(vm)
+        mock_session.remove(vm)
         office_bridge.tick()
         paced.panes.cluster_view.flush()
         assert not is_assembling(), command
@@ -423,7 +423,7 @@ def test_form_does_not_style_its_fields_before_it_is_laid_out(paced: MainWindow)
 
 @pytest.mark.thorough
 def test_rows_are_laid_out_once_and_a_move_creates_no_items(
-    paced: MainWindow, office_bridge: Bridge, stand_in: StandInSession, monkeypatch: pytest.MonkeyPatch
+    paced: MainWindow, office_bridge: Bridge, mock_session: MockSession, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     paced.panes.reveal(Ref(Kind.SERVICES))
     views = (paced.panes.inventory.tree, paced.panes.details.tables["vms"])
@@ -434,8 +434,8 @@ def test_rows_are_laid_out_once_and_a_move_creates_no_items(
         view.grab()
     monkeypatch.setattr(cells, "QStaticText", QStaticText)
     monkeypatch.setattr(TreeModel, "_item", None)
-    vm = stand_in.cluster.vms[VM]
-    stand_in.put(replace(vm, owner=(vm.owner + 1) % 3))
+    vm = mock_session.cluster.vms[VM]
+    mock_session.put(replace(vm, owner=(vm.owner + 1) % 3))
     office_bridge.tick()
     paced.panes.cluster_view.flush()
     model = paced.panes.model

@@ -102,17 +102,17 @@ def test_pages_name_the_vm_for_which_the_memory_is_too_little() -> None:
 
 
 @pytest.mark.parametrize("change", [{"state": VmState.PAUSED}, {"owner": 2}])
-def test_result_is_dropped_when_another_vm_changes(qtbot, office_facts, office_bridge, stand_in, change) -> None:
+def test_result_is_dropped_when_another_vm_changes(qtbot, office_facts, office_bridge, mock_session, change) -> None:
     trial = Future()
     trial.set_result("No trial was possible.")
-    stand_in.try_case = lambda _case: trial
+    mock_session.try_case = lambda _case: trial
     forecast = FailureForecast(office_facts, office_facts)
     forecast.of(node_ref(0))
     forecast._query.hurry()
     qtbot.waitUntil(lambda: office_bridge.tick() or forecast.of(node_ref(0)).why == "No trial was possible.")
 
-    vm = next(vm for vm in stand_in.cluster.vms.values() if vm.owner == 1 and vm.is_running)
-    stand_in.put(replace(vm, **change))
+    vm = next(vm for vm in mock_session.cluster.vms.values() if vm.owner == 1 and vm.is_running)
+    mock_session.put(replace(vm, **change))
     office_bridge.tick()
 
     assert forecast.of(node_ref(0)).verdict.endswith("...")

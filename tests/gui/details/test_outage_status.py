@@ -26,9 +26,9 @@ from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.vm_columns import VM_TABLE
+from mock_session import MockSession
 from scripted_session import live_task
 from small_cluster import small_record
-from stand_in import StandInSession
 
 CLUSTER, VOLUME, LUN = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0), Ref(Kind.LUN, 0)
 
@@ -58,11 +58,11 @@ def _catch_up(bridge: Bridge, view: ClusterView) -> None:
 
 @pytest.mark.thorough
 def test_failed_lun_is_named_for_its_vm_and_counted_for_the_cluster(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
-    stand_in.put(
-        replace(stand_in.cluster.luns[LunId(0)], up=False),
-        replace(stand_in.cluster.vms[VmId(0)], state=VmState.PAUSED_CRITICAL),
+    mock_session.put(
+        replace(mock_session.cluster.luns[LunId(0)], up=False),
+        replace(mock_session.cluster.vms[VmId(0)], state=VmState.PAUSED_CRITICAL),
     )
     _catch_up(office_bridge, office_facts)
     assert _tile(office_facts, CLUSTER, "VMs in critical state") == ("1", Rating.BAD)
@@ -80,11 +80,11 @@ def test_failed_lun_is_named_for_its_vm_and_counted_for_the_cluster(
 
 
 def test_vm_is_paused_because_of_its_own_disk_and_not_of_a_shared_one(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
-    first, vm = stand_in.cluster.volumes[VolumeId(0)], stand_in.cluster.vms[VmId(0)]
+    first, vm = mock_session.cluster.volumes[VolumeId(0)], mock_session.cluster.vms[VmId(0)]
     own = replace(vm.disks[0], volume=VolumeId(1), controller_location=1)
-    stand_in.put(
+    mock_session.put(
         replace(first, state=VolumeState.OFFLINE),
         replace(first, id=VolumeId(1), name="Volume2", state=VolumeState.OFFLINE),
         replace(vm, state=VmState.PAUSED_CRITICAL, disks=(replace(vm.disks[0], shared=True), own)),
@@ -94,28 +94,28 @@ def test_vm_is_paused_because_of_its_own_disk_and_not_of_a_shared_one(
 
 
 def test_redirected_volume_names_the_nodes_that_are_slower(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     assert state_text(office_facts, VOLUME) == "Online"
-    stand_in.put(StoragePath(NodeId(1), SanId(0), 1e9, up=False))
+    mock_session.put(StoragePath(NodeId(1), SanId(0), 1e9, up=False))
     _catch_up(office_bridge, office_facts)
     said = "Volume1: Redirected. NODE2 accesses it through its coordinator, NODE1. That is slower."
     assert _band(office_facts, VOLUME) == said
     assert state_text(office_facts, VOLUME) == "Redirected", "as the tree shows it"
-    stand_in.put(StoragePath(NodeId(2), SanId(0), 1e9, up=False))
+    mock_session.put(StoragePath(NodeId(2), SanId(0), 1e9, up=False))
     _catch_up(office_bridge, office_facts)
     assert "NODE2 and NODE3 access it through" in _band(office_facts, VOLUME)
-    stand_in.put(replace(stand_in.cluster.volumes[VolumeId(0)], share="\\\\SOFS1\\VMs"))
+    mock_session.put(replace(mock_session.cluster.volumes[VolumeId(0)], share="\\\\SOFS1\\VMs"))
     _catch_up(office_bridge, office_facts)
     said = "NODE2 and NODE3 can't access it. Virtual machines with disks on it are unavailable there."
     assert _band(office_facts, VOLUME).endswith(said), "a share has no coordinator"
 
 
 def test_node_without_power_uses_no_memory_and_a_draining_one_counts_its_vms(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
-    first, second = (stand_in.cluster.nodes[NodeId(one)] for one in (0, 1))
-    stand_in.put(
+    first, second = (mock_session.cluster.nodes[NodeId(one)] for one in (0, 1))
+    mock_session.put(
         replace(first, state=NodeState.PAUSED, drain=DrainState.IN_PROGRESS),
         replace(second, state=NodeState.DOWN, is_unnoticed=True),
     )
@@ -124,16 +124,16 @@ def test_node_without_power_uses_no_memory_and_a_draining_one_counts_its_vms(
     nodes = office_facts.cluster.nodes
     assert [_cell(office_facts, NODE_TABLE, one, nodes[NodeId(1)]) for one in ("memory", "free")] == ["", ""]
     assert _band(office_facts, node_ref(0)) == "NODE1 is draining. 0 of 1 virtual machines have moved."
-    stand_in.put(replace(stand_in.cluster.nodes[NodeId(0)], quarantined_until_ns=1))
+    mock_session.put(replace(mock_session.cluster.nodes[NodeId(0)], quarantined_until_ns=1))
     _catch_up(office_bridge, office_facts)
     assert _band(office_facts, node_ref(0)).startswith("NODE1 is quarantined. 0 of 1 virtual machines have moved.")
 
 
 def test_rolling_upgrade_is_shown_and_is_not_a_misconfiguration(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
-    upgraded = replace(stand_in.cluster.nodes[NodeId(0)], installation=Installation("Windows Server 2025"))
-    stand_in.put(upgraded)
+    upgraded = replace(mock_session.cluster.nodes[NodeId(0)], installation=Installation("Windows Server 2025"))
+    mock_session.put(upgraded)
     _catch_up(office_bridge, office_facts)
     cluster = office_facts.cluster
     assert state_line(office_facts, CLUSTER).state == "1 of 3 nodes run Windows Server 2025."

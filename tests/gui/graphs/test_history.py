@@ -12,7 +12,7 @@ from hvgui.gui.graphs.metric_history import LONGEST_SECONDS
 from hvgui.gui.graphs.past_metrics import PastMetrics
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import GRAPHED_SECONDS, FigureHistory, Timeline
-from stand_in import StandInSession
+from mock_session import MockSession
 
 HOUR, DAY = 3_600, 86_400
 
@@ -21,7 +21,7 @@ HOUR, DAY = 3_600, 86_400
 def test_distant_past_loads_enough_data_to_draw_a_line(
     qtbot: QtBot,
     office_bridge: Bridge,
-    stand_in: StandInSession,
+    mock_session: MockSession,
     monkeypatch: pytest.MonkeyPatch,
     age_seconds: int,
     span_seconds: int,
@@ -32,7 +32,7 @@ def test_distant_past_loads_enough_data_to_draw_a_line(
         asked.append((from_ns, to_ns))
         return Future()
 
-    monkeypatch.setattr(stand_in, "figures", figures, raising=False)
+    monkeypatch.setattr(mock_session, "figures", figures, raising=False)
     present_ns = 100 * DAY * NANOSECONDS
     office_bridge.time_ns = shown_ns = present_ns - age_seconds * NANOSECONDS
     office_bridge.timeline = Timeline(1, "main", present_ns, shown_ns if age_seconds else None)

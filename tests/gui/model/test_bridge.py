@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge, Refusal, one_frame
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Pace
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
-from stand_in import StandInSession
+from mock_session import MockSession
 
 
 def _sample(second: int) -> MetricsSample:
@@ -26,7 +26,7 @@ def _sample(second: int) -> MetricsSample:
     return MetricsSample(second, *([column] * 8))
 
 
-def test_mirror_is_updated_before_signals_are_emitted(office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_mirror_is_updated_before_signals_are_emitted(office_bridge: Bridge, mock_session: MockSession) -> None:
     seen: list[VmState] = []
 
     class Ear(QObject):
@@ -35,13 +35,13 @@ def test_mirror_is_updated_before_signals_are_emitted(office_bridge: Bridge, sta
 
     ear = Ear()
     office_bridge.cluster_changed.connect(ear.hear)
-    vm = stand_in.cluster.vms[VmId(0)]
-    stand_in.put(msgspec.structs.replace(vm, state=VmState.PAUSED))
+    vm = mock_session.cluster.vms[VmId(0)]
+    mock_session.put(msgspec.structs.replace(vm, state=VmState.PAUSED))
     office_bridge.tick()
     assert seen == [VmState.PAUSED]
 
 
-def test_many_frames_arrive_as_one(office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_many_frames_arrive_as_one(office_bridge: Bridge, mock_session: MockSession) -> None:
     frames: list[Frame] = []
 
     class Ear(QObject):
@@ -50,11 +50,11 @@ def test_many_frames_arrive_as_one(office_bridge: Bridge, stand_in: StandInSessi
 
     ear = Ear()
     office_bridge.frame_arrived.connect(ear.hear)
-    vm = stand_in.cluster.vms[VmId(0)]
+    vm = mock_session.cluster.vms[VmId(0)]
     for number, state in enumerate((VmState.PAUSED, VmState.RUNNING, VmState.SAVING), start=1):
-        stand_in.time_ns = number
-        stand_in.put(msgspec.structs.replace(vm, state=state))
-        stand_in.say(events=(Event(number, number, Level.INFORMATION, "test", f"event {number}"),))
+        mock_session.time_ns = number
+        mock_session.put(msgspec.structs.replace(vm, state=state))
+        mock_session.say(events=(Event(number, number, Level.INFORMATION, "test", f"event {number}"),))
     office_bridge.tick()
     (frame,) = frames
     assert [record.state for record in frame.changes.records if record.id == 0] == [VmState.SAVING]  # type: ignore[union-attr]

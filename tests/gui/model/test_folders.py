@@ -22,7 +22,7 @@ from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
 from hvgui.gui.shell.menus.palette_model import ObjectEntry, PaletteModel
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_as_mime
 from hvgui.gui.widgets.question import QuestionDialog
-from stand_in import StandInSession
+from mock_session import MockSession
 
 SERVICES = Ref(Kind.SERVICES)
 
@@ -83,7 +83,7 @@ def _choose_folder(window: MainWindow, title: str) -> None:
 
 @pytest.mark.thorough
 def test_person_makes_a_folder_for_several_vms_renames_and_deletes_it(
-    qtbot: QtBot, window: MainWindow, stand_in: StandInSession
+    qtbot: QtBot, window: MainWindow, mock_session: MockSession
 ) -> None:
     window.context.refs = tuple(_vms(window, "SQL01", "SQL02"))
     _choose_folder(window, "New folder...")
@@ -104,7 +104,7 @@ def test_person_makes_a_folder_for_several_vms_renames_and_deletes_it(
     assert "SQL Server" not in names
     assert {"SQL01", "SQL02"} <= set(names)
     assert window.context.refs == (SERVICES,)
-    assert stand_in.submitted == []  # none of this affects the cluster
+    assert mock_session.submitted == []  # none of this affects the cluster
 
 
 def _question(window: MainWindow) -> QuestionDialog:
@@ -189,7 +189,7 @@ def test_folders_are_dragged_into_folders_and_never_into_themselves(window: Main
 
 @pytest.mark.thorough
 def test_saved_search_shows_the_vms_that_match_now(
-    qtbot: QtBot, window: MainWindow, view: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, window: MainWindow, view: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     assert window.panes is not None
     inventory = window.panes.inventory
@@ -201,8 +201,8 @@ def test_saved_search_shows_the_vms_that_match_now(
     search = Ref(Kind.SEARCH, 1)
     assert _below(window, search) == ["TEST02"]
     assert "TEST02" in _below(window, SERVICES)  # it stays where it is as well
-    vm = stand_in.cluster.vms[_vms(window, "WEB01")[0].vm]
-    stand_in.put(msgspec.structs.replace(vm, state=VmState.OFF, assigned_bytes=0))
+    vm = mock_session.cluster.vms[_vms(window, "WEB01")[0].vm]
+    mock_session.put(msgspec.structs.replace(vm, state=VmState.OFF, assigned_bytes=0))
     office_bridge.tick()
     view.flush()
     assert _below(window, search) == ["TEST02", "WEB01"]
@@ -227,12 +227,12 @@ def test_filter_and_palette_find_folders_and_searches(window: MainWindow, folder
 
 
 def test_folders_are_restored_with_the_lab(
-    window: MainWindow, folders: Folders, stand_in: StandInSession, view: ClusterView
+    window: MainWindow, folders: Folders, mock_session: MockSession, view: ClusterView
 ) -> None:
     databases = folders.add_folder("Databases")
     folders.put([window.context.cluster.vms[VmId(3)]], databases.number)
     folders.save_search("Off", "state:off")
-    again = Folders(stand_in)
+    again = Folders(mock_session)
     assert (again.folders, again.searches) == (folders.folders, folders.searches)
     assert again.folder_of(window.context.cluster.vms[VmId(3)]) == databases.number
 
@@ -246,9 +246,9 @@ def test_folders_are_restored_with_the_lab(
         '{"folders": [{"number": 1, "name": "a", "above": 7, "color": "red"}], "more": 1}',
     ],
 )
-def test_foreign_or_newer_arrangement_is_tolerated(stand_in: StandInSession, text: str) -> None:
-    stand_in.arrangement = text
-    folders = Folders(stand_in)
+def test_foreign_or_newer_arrangement_is_tolerated(mock_session: MockSession, text: str) -> None:
+    mock_session.arrangement = text
+    folders = Folders(mock_session)
     assert all(folders.path_of(number) for number in folders.folders)
     assert len(folders.below(0)) == min(1, len(folders.folders))
 

@@ -10,7 +10,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.live_query import LiveQuery
-from stand_in import StandInSession
+from mock_session import MockSession
 
 
 class Owner(QObject):
@@ -49,27 +49,27 @@ def owner(office_bridge: Bridge) -> Owner:
     return Owner(office_bridge)
 
 
-def test_answer_is_discarded_when_the_user_changes_the_lab_meanwhile(owner: Owner, stand_in: StandInSession) -> None:
+def test_answer_is_discarded_when_the_user_changes_the_lab_meanwhile(owner: Owner, mock_session: MockSession) -> None:
     owner.sent[0].set_running_or_notify_cancel()
-    stand_in.command("Crash NODE1")
+    mock_session.command("Crash NODE1")
     owner.answer("old", 0)
     assert (owner.heard, owner.question.is_current, owner.question.is_busy) == (["outdated"], False, True)
     owner.answer("new")
     assert (owner.heard[1:], owner.question.is_current, owner.question.is_busy) == (["new"], True, False)
-    stand_in.command("Crash NODE1")
+    mock_session.command("Crash NODE1")
     owner.bridge.tick()
     assert owner.question.is_current, "the same timeline again is no change"
-    owner.bridge.world_replaced.emit(stand_in.opening())
+    owner.bridge.world_replaced.emit(mock_session.opening())
     assert (owner.question.is_current, len(owner.sent)) == (False, 3)
 
 
-def test_hidden_answer_is_outdated_but_only_calculated_when_shown(owner: Owner, stand_in: StandInSession) -> None:
+def test_hidden_answer_is_outdated_but_only_calculated_when_shown(owner: Owner, mock_session: MockSession) -> None:
     owner.question.watch(is_wanted=False)
     owner.question.watch(is_wanted=True)
     assert [future.cancelled() for future in owner.sent] == [True, False]
     owner.answer("first")
     owner.question.watch(is_wanted=False)
-    stand_in.command("Crash NODE1")
+    mock_session.command("Crash NODE1")
     owner.bridge.tick()
     assert (owner.question.is_current, len(owner.sent)) == (False, 2)
     owner.question.watch(is_wanted=True)
@@ -116,12 +116,12 @@ def test_question_that_others_keep_replacing_is_given_up(owner: Owner) -> None:
     assert (owner.heard, owner.question.is_busy) == (["the lab is busy or was closed"], False)
 
 
-def test_canceled_question_rests_until_the_next_change(owner: Owner, stand_in: StandInSession) -> None:
+def test_canceled_question_rests_until_the_next_change(owner: Owner, mock_session: MockSession) -> None:
     owner.question.cancel()
     owner.question.watch(is_wanted=False)
     owner.question.watch(is_wanted=True)
     assert (owner.question.is_busy, [future.cancelled() for future in owner.sent]) == (False, [True])
-    stand_in.command("Crash NODE1")
+    mock_session.command("Crash NODE1")
     owner.bridge.tick()
     assert len(owner.sent) == 2
 

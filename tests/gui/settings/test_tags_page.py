@@ -14,16 +14,16 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.requests.vms.settings import ChangeTags
-from stand_in import StandInSession
+from mock_session import MockSession
 
 FIRST, SECOND = VmId(0), VmId(1)
 
 
 @pytest.fixture
-def dialog(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> SettingsWindow:
+def dialog(window: MainWindow, office_bridge: Bridge, mock_session: MockSession) -> SettingsWindow:
     """The dialog for two VMs: both are tagged for sales, and one is a web server."""
     for vm, tags in ((FIRST, ("sales", "web")), (SECOND, ("sales",))):
-        stand_in.put(msgspec.structs.replace(stand_in.cluster.vms[vm], tags=tags))
+        mock_session.put(msgspec.structs.replace(mock_session.cluster.vms[vm], tags=tags))
     office_bridge.tick()
     window.context.refs = (vm_ref(FIRST), vm_ref(SECOND))
     window.registry.refresh()
@@ -55,26 +55,26 @@ def test_tags_that_only_some_vms_have_are_partially_checked(dialog: SettingsWind
 
 
 @pytest.mark.thorough
-def test_checked_and_new_tags_apply_to_all_vms(qtbot: QtBot, dialog: SettingsWindow, stand_in: StandInSession) -> None:
+def test_checked_and_new_tags_apply_to_all_vms(qtbot: QtBot, dialog: SettingsWindow, mock_session: MockSession) -> None:
     _click(qtbot, dialog, "web")
     _click(qtbot, dialog, "sales")
     line = dialog.findChild(QLineEdit, "new tags")
     assert line is not None
     qtbot.keyClicks(line, "urgent, 2nd floor")
     qtbot.mouseClick(dialog.buttons.main, Qt.MouseButton.LeftButton)
-    asked = [one for one in stand_in.submitted if isinstance(one, ChangeTags)]
-    assert {one.vm: one.tags_after(stand_in.cluster.vms[one.vm].tags) for one in asked} == {
+    asked = [one for one in mock_session.submitted if isinstance(one, ChangeTags)]
+    assert {one.vm: one.tags_after(mock_session.cluster.vms[one.vm].tags) for one in asked} == {
         FIRST: ("web", "urgent", "2nd floor"),
         SECOND: ("web", "urgent", "2nd floor"),
     }
 
 
 def test_untouched_partial_check_leaves_the_tag_unchanged(
-    qtbot: QtBot, dialog: SettingsWindow, stand_in: StandInSession
+    qtbot: QtBot, dialog: SettingsWindow, mock_session: MockSession
 ) -> None:
     _click(qtbot, dialog, "database")
     qtbot.mouseClick(dialog.buttons.main, Qt.MouseButton.LeftButton)
-    assert stand_in.submitted == [
+    assert mock_session.submitted == [
         ChangeTags(FIRST, add=("database",)),
         ChangeTags(SECOND, add=("database",)),
     ]

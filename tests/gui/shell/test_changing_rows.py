@@ -20,7 +20,7 @@ from hvgui.gui.model.objects import Kind, Ref, ref_of, tree_key, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.tables import cells
 from hvgui.gui.tables.tree_model import TreeModel
-from stand_in import StandInSession
+from mock_session import MockSession
 
 SEEDS = range(int(os.environ.get("HVGUI_ROW_SEEDS", "1")))
 _ONLY = QItemSelectionModel.SelectionFlag.ClearAndSelect
@@ -30,7 +30,7 @@ _TOGGLE = QItemSelectionModel.SelectionFlag.Toggle | QItemSelectionModel.Selecti
 class Changes:
     """What may happen to the rows of one window."""
 
-    def __init__(self, window: MainWindow, session: StandInSession, seed: int) -> None:
+    def __init__(self, window: MainWindow, session: MockSession, seed: int) -> None:
         self.window, self.session, self.random, self.bridge = window, session, Random(seed), window.context.bridge
         self.numbers = count(1000)
         self.on_lab = (self.add, self.delete, self.move, self.move, self.rename, self.file, self.report, self.go_back)
@@ -131,10 +131,10 @@ def _read_aloud(view: QTreeView) -> None:
 @pytest.mark.thorough
 @pytest.mark.parametrize("seed", SEEDS)
 def test_selection_expansion_and_old_indexes_survive_random_changes(
-    window: MainWindow, stand_in: StandInSession, seed: int, monkeypatch: pytest.MonkeyPatch
+    window: MainWindow, mock_session: MockSession, seed: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(cells, "_MANY_CELLS", 40)
-    changes, old = Changes(window, stand_in, seed), []
+    changes, old = Changes(window, mock_session, seed), []
     for step in range(40):
         if step == 20:
             old.clear()
@@ -163,7 +163,7 @@ def test_selection_expansion_and_old_indexes_survive_random_changes(
         assert all(tree.isExpanded(model.index_of(key)) for key in expanded & keys)
         assert all(model.key_at(model.index_of(key)) == key for key in keys)
         if not model.filter_text:
-            assert {ref_of(key) for key in keys} >= set(map(vm_ref, stand_in.cluster.vms))
+            assert {ref_of(key) for key in keys} >= set(map(vm_ref, mock_session.cluster.vms))
         if changes.panes.details.ref == page and selected <= keys:
             assert set(table.chosen_rows()) == rows.intersection(table.model().rows)
         assert table.model().rowCount() == len(table.model().rows)
@@ -175,11 +175,11 @@ def test_selection_expansion_and_old_indexes_survive_random_changes(
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("in_tree", [True, False])
-def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, stand_in: StandInSession, in_tree: bool) -> None:
-    changes, first = Changes(window, stand_in, 0), stand_in.cluster.vms[VmId(0)]
+def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, mock_session: MockSession, in_tree: bool) -> None:
+    changes, first = Changes(window, mock_session, 0), mock_session.cluster.vms[VmId(0)]
 
     def add(*numbers: int) -> None:
-        stand_in.put(*(replace(first, id=VmId(number), name=f"M{number}") for number in numbers))
+        mock_session.put(*(replace(first, id=VmId(number), name=f"M{number}") for number in numbers))
         changes.bridge.tick()
         changes.panes.cluster_view.flush()
 
@@ -190,7 +190,7 @@ def test_new_vm_does_not_join_a_selection_of_all(window: MainWindow, stand_in: S
     # Adds the range to the finished ones, as any later key press does.
     changes.tree.selectionModel().select(QItemSelection(), QItemSelectionModel.SelectionFlag.Select)
     before, kept = set(changes.panes.refs), []
-    assert len(before) == len(stand_in.cluster.vms)
+    assert len(before) == len(mock_session.cluster.vms)
     for one in (model, changes.table.model()):
         one.layoutAboutToBeChanged.connect(lambda *_, one=one: kept.append(len(one.persistentIndexList())))
     add(501)

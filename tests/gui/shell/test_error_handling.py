@@ -21,7 +21,7 @@ from hvgui.gui.shell.garbage_collector import GarbageCollector
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
 from hvgui.requests.vms.lifecycle import StartVm
-from stand_in import StandInSession
+from mock_session import MockSession
 
 Expectation = Callable[..., AbstractContextManager[object]]
 
@@ -50,9 +50,9 @@ def test_refusal_shows_a_persistent_notice(window: MainWindow, office_bridge: Br
     assert window.notice.text == ""
 
 
-def test_engine_crash_is_reported(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_engine_crash_is_reported(window: MainWindow, office_bridge: Bridge, mock_session: MockSession) -> None:
     sentence = "The engine stopped; the lab is as of its last request."
-    stand_in.say(events=(Event(1, 0, Level.ERROR, "engine-crash", sentence),))
+    mock_session.say(events=(Event(1, 0, Level.ERROR, "engine-crash", sentence),))
     office_bridge.tick()
     assert window.notice.text == sentence
 

@@ -44,7 +44,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.shipped import shipped_file
-from stand_in import StandInSession
+from mock_session import MockSession
 
 _ELSEWHERE = {"view.menu", "vm.quick-migrate"}  # a key, and an option of Migrate
 """Commands that aren't in any menu because they are offered elsewhere."""
@@ -267,7 +267,9 @@ def test_entries_keep_their_places_in_every_state(window: MainWindow) -> None:
 
 
 @pytest.mark.thorough
-def test_opposites_are_one_entry_unless_several_objects_need_both(window: MainWindow, stand_in: StandInSession) -> None:
+def test_opposites_are_one_entry_unless_several_objects_need_both(
+    window: MainWindow, mock_session: MockSession
+) -> None:
     running, off, pair = _vm(window), _vm(window, VmState.OFF), {"vm.start", "vm.shut-down"}
     assert _ids(_menu(window, running)) & pair == {"vm.shut-down"}
     assert _ids(_menu(window, off)) & pair == {"vm.start"}

@@ -25,7 +25,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.panes.header_buttons import BUTTONS
 from hvgui.gui.shell.panes.object_pane import CommandButton, ObjectPage
-from stand_in import StandInSession
+from mock_session import MockSession
 
 
 @pytest.fixture
@@ -102,7 +102,7 @@ def test_gray_button_gives_its_reason(window: MainWindow, page: ObjectPage, offi
 
 @pytest.mark.thorough
 def test_header_commands_act_on_its_object_even_when_a_table_has_the_selection(
-    qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     assert window.panes is not None
     _reveal(window, node_ref(0))
@@ -132,14 +132,14 @@ def test_narrow_header_moves_buttons_into_the_more_menu(
 
 @pytest.mark.thorough
 def test_status_line_shows_a_migration_and_then_its_result_until_something_else_is_selected(
-    window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     vm = _of_state(office_bridge, VmState.RUNNING)
     _reveal(window, vm_ref(vm.id))
     assert page.status_line.text == ""
     assert page.status_line.sentence.startswith(f"{vm.name} is running.")
     task = _migration(vm)
-    stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
+    mock_session.put(task, msgspec.structs.replace(vm, task=task.id))
     office_bridge.tick()
     page._cluster_view.flush()
     assert page.status_line.text.startswith("Live migration from HV0")
@@ -153,8 +153,8 @@ def test_status_line_shows_a_migration_and_then_its_result_until_something_else_
     assert widths[3] > meter.fontMetrics().horizontalAdvance("4  Switch over")
     page.status_line.details.hide()
     failed = msgspec.structs.replace(task, state=TaskState.FAILED, message="the target is down")
-    stand_in.end(failed)
-    stand_in.put(msgspec.structs.replace(vm, task=None))
+    mock_session.end(failed)
+    mock_session.put(msgspec.structs.replace(vm, task=None))
     office_bridge.tick()
     page._cluster_view.flush()
     assert "failed" in page.status_line.text
@@ -166,30 +166,30 @@ def test_status_line_shows_a_migration_and_then_its_result_until_something_else_
 
 @pytest.mark.thorough
 def test_status_line_of_a_paused_node_offers_to_resume_it(
-    qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     node = office_bridge.cluster.nodes[NodeId(1)]
-    stand_in.put(msgspec.structs.replace(node, state=NodeState.PAUSED))
+    mock_session.put(msgspec.structs.replace(node, state=NodeState.PAUSED))
     office_bridge.tick()
     _reveal(window, node_ref(0))
     _reveal(window, node_ref(1))
     assert "is paused" in page.status_line.text
     qtbot.mouseClick(page.status_line.buttons[0], Qt.MouseButton.LeftButton)
-    assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["resume-node"]
+    assert [type(one).__struct_config__.tag for one in mock_session.submitted] == ["resume-node"]
 
 
 def test_unseen_events_are_counted_on_their_tab(
-    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     assert window.panes is not None
     activity = window.panes.activity
     activity.open_at("tasks")
-    stand_in.say(events=(Event(1, 0, Level.WARNING, "test", "one"), Event(2, 0, Level.ERROR, "test", "two")))
+    mock_session.say(events=(Event(1, 0, Level.WARNING, "test", "one"), Event(2, 0, Level.ERROR, "test", "two")))
     office_bridge.tick()
     assert activity._titles[1] == "Events (1 error)"
     activity.open_at("events")
     assert activity._titles[1] == "Events"
-    stand_in.say(events=(Event(3, 0, Level.ERROR, "test", "three"),))
+    mock_session.say(events=(Event(3, 0, Level.ERROR, "test", "three"),))
     office_bridge.tick()
     assert activity._titles[1] == "Events"
 
@@ -238,14 +238,14 @@ def test_f6_goes_through_every_pane_and_back(qtbot: QtBot, window: MainWindow, o
 
 
 def test_task_that_has_ended_has_the_menu_of_its_vm(
-    window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, page: ObjectPage, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     assert window.panes is not None
     _reveal(window, node_ref(0))
     vm = _of_state(office_bridge, VmState.RUNNING)
-    stand_in.put(_migration(vm))
+    mock_session.put(_migration(vm))
     office_bridge.tick()
-    stand_in.end(msgspec.structs.replace(_migration(vm), state=TaskState.SUCCEEDED))
+    mock_session.end(msgspec.structs.replace(_migration(vm), state=TaskState.SUCCEEDED))
     office_bridge.tick()
     page._cluster_view.flush()
     window.panes.tasks.selectAll()
@@ -297,13 +297,13 @@ def test_no_text_is_cut_off_whatever_is_selected(
 
 @pytest.mark.thorough
 def test_name_of_200_characters_wraps_and_pushes_nothing_away(
-    qtbot: QtBot, window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, window: MainWindow, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     assert window.panes is not None
     window.resize(1024, 640)
     vm = _of_state(office_bridge, VmState.RUNNING)
     name = "Accounting and payroll " * 9
-    stand_in.put(msgspec.structs.replace(vm, name=name.strip()[:200]))
+    mock_session.put(msgspec.structs.replace(vm, name=name.strip()[:200]))
     office_bridge.tick()
     _reveal(window, node_ref(0))
     _reveal(window, vm_ref(vm.id))

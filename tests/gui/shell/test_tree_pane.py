@@ -25,7 +25,7 @@ from hvgui.gui.shell.panes import tree_pane
 from hvgui.gui.shell.panes.tree_pane import TreePane
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.tables.tree_model import vms_as_mime
-from stand_in import StandInSession
+from mock_session import MockSession
 
 LONG = "ERP production database: accounting and payroll, Amsterdam 2"
 
@@ -53,7 +53,7 @@ def _put(window: MainWindow, *records: object) -> None:
     bridge, panes = window.context.bridge, window.panes
     assert bridge is not None
     assert panes is not None
-    bridge.session.put(*records)  # type: ignore[attr-defined]  # the stand-in's
+    bridge.session.put(*records)  # type: ignore[attr-defined]  # the mock's
     bridge.tick()
     panes.cluster_view.flush()
 
@@ -116,13 +116,13 @@ def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: Tree
 
 @pytest.mark.thorough
 def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
-    qtbot: QtBot, window: MainWindow, inventory: TreePane, stand_in: StandInSession
+    qtbot: QtBot, window: MainWindow, inventory: TreePane, mock_session: MockSession
 ) -> None:
     assert window.panes is not None
     splitter = window.panes.area.findChild(QSplitter, "tree and page")
     assert splitter is not None
     assert 240 <= inventory.width() < 320
-    _put(window, msgspec.structs.replace(stand_in.cluster.vms[VmId(0)], name=LONG))
+    _put(window, msgspec.structs.replace(mock_session.cluster.vms[VmId(0)], name=LONG))
     assert inventory.width() < 320  # nothing moves by itself
     edge = splitter.handle(1)
     place = QPointF(edge.rect().center())
@@ -138,7 +138,7 @@ def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
 
 
 def test_groups_show_their_count_and_worst_color(
-    window: MainWindow, inventory: TreePane, stand_in: StandInSession
+    window: MainWindow, inventory: TreePane, mock_session: MockSession
 ) -> None:
     assert _state(inventory, Ref(Kind.SERVICES)) == ("25", Ink.MUTED)
     assert _state(inventory, Ref(Kind.NODES)) == ("3 up", Ink.MUTED)
@@ -149,7 +149,7 @@ def test_groups_show_their_count_and_worst_color(
     assert (
         _state(inventory, Ref(Kind.VOLUME, volume.id))[0][:-2] == f"{100 * volume.used_bytes / volume.size_bytes:.0f}"
     )
-    node, vm = stand_in.cluster.nodes[NodeId(1)], stand_in.cluster.vms[VmId(0)]
+    node, vm = mock_session.cluster.nodes[NodeId(1)], mock_session.cluster.vms[VmId(0)]
     _put(window, msgspec.structs.replace(node, state=NodeState.DOWN))
     _put(window, msgspec.structs.replace(vm, state=VmState.CRITICAL, assigned_bytes=0))
     assert _state(inventory, Ref(Kind.NODES)) == ("2 of 3 up", Rating.BAD)
@@ -157,10 +157,10 @@ def test_groups_show_their_count_and_worst_color(
 
 
 def test_cluster_events_show_the_unread_count(
-    window: MainWindow, inventory: TreePane, office_bridge: Bridge, stand_in: StandInSession
+    window: MainWindow, inventory: TreePane, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     assert _state(inventory, Ref(Kind.EVENTS))[0] == ""
-    stand_in.say(events=(Event(1, 0, Level.ERROR, "test", "one"),))
+    mock_session.say(events=(Event(1, 0, Level.ERROR, "test", "one"),))
     office_bridge.tick()
     assert _state(inventory, Ref(Kind.EVENTS)) == ("1 error", Rating.BAD)
 
@@ -168,7 +168,7 @@ def test_cluster_events_show_the_unread_count(
 def test_tree_without_a_cluster_shows_a_getting_started_hint(qtbot: QtBot, qapp: QApplication) -> None:
     window = MainWindow(Theme(qapp))
     qtbot.addWidget(window)
-    bridge = Bridge(StandInSession(ClusterRecord()))  # type: ignore[arg-type]  # same interface
+    bridge = Bridge(MockSession(ClusterRecord()))  # type: ignore[arg-type]  # same interface
     window.show_lab(bridge)
     window.show()
     said = window.findChild(QLabel, "nothing in the tree")
@@ -223,12 +223,12 @@ def test_menu_of_a_selected_row_is_not_that_of_a_row_in_a_table(window: MainWind
 
 
 def test_long_states_of_nodes_have_short_words_in_the_tree(
-    window: MainWindow, inventory: TreePane, stand_in: StandInSession
+    window: MainWindow, inventory: TreePane, mock_session: MockSession
 ) -> None:
-    node = stand_in.cluster.nodes[NodeId(1)]
+    node = mock_session.cluster.nodes[NodeId(1)]
     _put(window, msgspec.structs.replace(node, state=NodeState.ISOLATED))
     assert _state(inventory, node_ref(1))[0] == "Joining"
-    others = (other for other in stand_in.cluster.nodes.values() if other.id != node.id)
+    others = (other for other in mock_session.cluster.nodes.values() if other.id != node.id)
     for other in (*others, node):
         _put(window, msgspec.structs.replace(other, state=NodeState.ISOLATED))
     assert _state(inventory, node_ref(1)) == ("Waiting for quorum", Rating.WARNING)

@@ -14,8 +14,8 @@ from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.network_columns import SWITCH_TABLE
 from hvgui.gui.tables.storage_columns import VOLUME_TABLE
 from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, stored_file_rows, table_for
+from mock_session import MockSession
 from space_labs import add_foreign_files, cluster_with, guest_of
-from stand_in import StandInSession
 from storage_labs import VOLUME1, VOLUME2
 from withheld_facts import with_failed_query
 
@@ -25,7 +25,7 @@ def view_of(qapp):
     bridges = []
 
     def build(record):
-        bridges.append(Bridge(StandInSession(record)))
+        bridges.append(Bridge(MockSession(record)))
         return ClusterView(bridges[-1])
 
     yield build

@@ -59,9 +59,9 @@ def new_list(qtbot, office_facts):
 
 
 @pytest.fixture
-def change(stand_in, office_bridge, office_facts):
+def change(mock_session, office_bridge, office_facts):
     def put(*records):
-        stand_in.put(*records)
+        mock_session.put(*records)
         office_bridge.tick()
         office_facts.flush()
 
@@ -69,15 +69,15 @@ def change(stand_in, office_bridge, office_facts):
 
 
 @pytest.fixture
-def measure(stand_in, office_bridge):
+def measure(mock_session, office_bridge):
     history_of(office_bridge)
 
     def add(seconds, cpu_share=lambda _second: 0.25):
         samples = [sample(second * NANOSECONDS, vms=25) for second in seconds]
         shares = [np.full(25, cpu_share(second)) for second in seconds]
         samples = tuple(replace(one, vm_cpu_share=share) for one, share in zip(samples, shares, strict=True))
-        stand_in.time_ns = samples[-1].time_ns
-        stand_in.say(samples=samples)
+        mock_session.time_ns = samples[-1].time_ns
+        mock_session.say(samples=samples)
         office_bridge.tick()
 
     return add
@@ -260,7 +260,7 @@ def test_moving_vm_shows_its_target_and_its_progress(new_list, office_facts, cha
     assert "1 moving" in counts_text(office_facts, VMS)
 
 
-def test_subtitle_follows_changes_and_only_looks_at_those(office_facts, stand_in, change, monkeypatch):
+def test_subtitle_follows_changes_and_only_looks_at_those(office_facts, mock_session, change, monkeypatch):
     running = office_facts.states[VmState.RUNNING]
     assert counts_text(office_facts, VMS).startswith(f"{running} running, ")
     asked = _count_calls(monkeypatch, vm_counts, "vm_status")
@@ -268,7 +268,7 @@ def test_subtitle_follows_changes_and_only_looks_at_those(office_facts, stand_in
     change(replace(vm, state=VmState.CRITICAL))
     assert {f"{running - 1} running", "1 critical"} <= set(counts_text(office_facts, VMS).split(", "))
     assert len(asked) == 1
-    stand_in.remove(vm.id)
+    mock_session.remove(vm.id)
     change()
     assert "critical" not in counts_text(office_facts, VMS)
     assert counts_text(office_facts, Ref(Kind.NODES)) == "3 nodes up"

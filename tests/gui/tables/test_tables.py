@@ -36,7 +36,7 @@ from hvgui.gui.tables.stored_files import table_for
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from stand_in import StandInSession
+from mock_session import MockSession
 
 TABLES = [(kind, table, rows) for kind, page in PAGES.items() if kind not in OF_PEOPLE for table, rows in page.tables]
 ONE_OF_EACH = [
@@ -105,10 +105,10 @@ def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, row
 
 
 def test_sorting_by_cpu_puts_the_busiest_first(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     table = _vm_table(office_facts)
-    stand_in.say(samples=(_sample(1, [number / 100 for number in range(25)]),))
+    mock_session.say(samples=(_sample(1, [number / 100 for number in range(25)]),))
     office_bridge.tick()
     table.sort(_column(table, "cpu"), Qt.SortOrder.DescendingOrder)
     numbers = [int(text.rstrip(" %")) for text in _texts(table, "cpu") if text]
@@ -131,27 +131,29 @@ def test_selection_survives_reordering(office_facts: ClusterView) -> None:
     assert not index.isValid()
 
 
-def test_node_table_follows_its_vms(office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_node_table_follows_its_vms(
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
+) -> None:
     table = RecordTable(VM_TABLE, office_facts)
     table.show_scope(partial(PAGES[Kind.NODE].tables[0][1], node_ref(0)))
     table.set_shown(True)
-    vm = stand_in.cluster.vms[stand_in.cluster.vms_on(NodeId(1))[0]]
-    stand_in.put(msgspec.structs.replace(vm, owner=NodeId(0)))
+    vm = mock_session.cluster.vms[mock_session.cluster.vms_on(NodeId(1))[0]]
+    mock_session.put(msgspec.structs.replace(vm, owner=NodeId(0)))
     office_bridge.tick()
     office_facts.flush()
     assert vm.name in _texts(table, "name")
-    stand_in.remove(vm.id)
+    mock_session.remove(vm.id)
     office_bridge.tick()
     office_facts.flush()
     assert vm.name not in _texts(table, "name")
 
 
 def test_states_have_text_and_an_icon(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+    office_facts: ClusterView, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     table = _vm_table(office_facts)
-    vm = stand_in.cluster.vms[VmId(0)]
-    stand_in.put(msgspec.structs.replace(vm, state=VmState.CRITICAL))
+    vm = mock_session.cluster.vms[VmId(0)]
+    mock_session.put(msgspec.structs.replace(vm, state=VmState.CRITICAL))
     office_bridge.tick()
     office_facts.flush()
     row = table.index_of(vm_ref(0))

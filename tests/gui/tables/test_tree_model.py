@@ -31,8 +31,8 @@ from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_of_mime
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.nodes.servers import NewServer
+from mock_session import MockSession
 from scripted_session import sample
-from stand_in import StandInSession
 
 
 @pytest.fixture
@@ -76,54 +76,54 @@ def test_names_sort_in_natural_order() -> None:
 
 @pytest.mark.parametrize("number", [1, 3, 20])
 def test_moved_vms_appear_under_their_new_owner_and_stay_selected(
-    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession, number: int
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession, number: int
 ) -> None:
-    vms = list(stand_in.cluster.vms.values())[:number]
-    keys = [tree_key(vm_ref(vm), on_node=True) for vm in stand_in.cluster.vms]
+    vms = list(mock_session.cluster.vms.values())[:number]
+    keys = [tree_key(vm_ref(vm), on_node=True) for vm in mock_session.cluster.vms]
     chosen = [QPersistentModelIndex(model.index_of(key)) for key in keys]
     names = [index.data() for index in chosen]
-    stand_in.put(*(msgspec.structs.replace(vm, owner=NodeId((vm.owner + 1) % 3)) for vm in vms))
+    mock_session.put(*(msgspec.structs.replace(vm, owner=NodeId((vm.owner + 1) % 3)) for vm in vms))
     _catch_up(office_bridge, office_facts)
     for vm in vms:
         assert vm.name in _below(model, node_ref((vm.owner + 1) % 3))
         assert vm.name not in _below(model, node_ref(vm.owner))
     assert [index.data() for index in chosen] == names
-    for node in stand_in.cluster.nodes:
+    for node in mock_session.cluster.nodes:
         below = _below(model, node_ref(node))
         assert below == sorted(below, key=name_key)
 
 
 def test_new_renamed_and_removed_vms(
-    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
-    first = stand_in.cluster.vms[VmId(0)]
-    stand_in.put(msgspec.structs.replace(first, id=VmId(99), name="AAA"))
+    first = mock_session.cluster.vms[VmId(0)]
+    mock_session.put(msgspec.structs.replace(first, id=VmId(99), name="AAA"))
     _catch_up(office_bridge, office_facts)
     assert _below(model, Ref(Kind.SERVICES))[0] == "AAA"
-    stand_in.put(msgspec.structs.replace(stand_in.cluster.vms[VmId(99)], name="ZZZ"))
+    mock_session.put(msgspec.structs.replace(mock_session.cluster.vms[VmId(99)], name="ZZZ"))
     _catch_up(office_bridge, office_facts)
     assert _below(model, Ref(Kind.SERVICES))[-1] == "ZZZ"
-    stand_in.remove(VmId(99))
+    mock_session.remove(VmId(99))
     _catch_up(office_bridge, office_facts)
     assert "ZZZ" not in _below(model, Ref(Kind.SERVICES))
     assert not model.index_of_ref(vm_ref(99)).isValid()
 
 
 def test_a_vm_that_comes_and_goes_within_one_refresh(
-    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
-    stand_in.put(msgspec.structs.replace(stand_in.cluster.vms[VmId(0)], id=VmId(99), name="AAA"))
+    mock_session.put(msgspec.structs.replace(mock_session.cluster.vms[VmId(0)], id=VmId(99), name="AAA"))
     office_bridge.tick()
-    stand_in.remove(VmId(99))
+    mock_session.remove(VmId(99))
     _catch_up(office_bridge, office_facts)
     assert len(_below(model, Ref(Kind.SERVICES))) == 25
 
 
 def test_the_filter_looks_at_name_owner_state_and_tags(
-    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
-    vm = stand_in.cluster.vms[VmId(0)]
-    stand_in.put(msgspec.structs.replace(vm, tags=("payroll",)))
+    vm = mock_session.cluster.vms[VmId(0)]
+    mock_session.put(msgspec.structs.replace(vm, tags=("payroll",)))
     _catch_up(office_bridge, office_facts)
     cluster = office_facts.cluster
     node = cluster.nodes[NodeId(0)]
@@ -146,12 +146,12 @@ def test_the_filter_looks_at_name_owner_state_and_tags(
 
 
 def test_a_filter_on_the_state_follows_the_state(
-    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
     model.set_filter("paused")
     assert model.vms_shown == 0
-    vm = stand_in.cluster.vms[VmId(0)]
-    stand_in.put(msgspec.structs.replace(vm, state=VmState.PAUSED))
+    vm = mock_session.cluster.vms[VmId(0)]
+    mock_session.put(msgspec.structs.replace(vm, state=VmState.PAUSED))
     _catch_up(office_bridge, office_facts)
     assert _below(model, Ref(Kind.SERVICES)) == [vm.name]
 
@@ -193,21 +193,21 @@ def test_names_have_the_whole_width_of_the_tree(qtbot: QtBot, model: TreeModel) 
 
 
 def test_server_is_added_and_removed(
-    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
     chosen = QPersistentModelIndex(model.index_of_ref(node_ref(1)))
     request = NewServer("HV00", links=(), paths=())
-    stand_in.put(*request.records(stand_in.cluster))
+    mock_session.put(*request.records(mock_session.cluster))
     _catch_up(office_bridge, office_facts)
     assert _below(model, Ref(Kind.NODES)) == ["HV00", "HV01", "HV02", "HV03"]
     assert _below(model, node_ref(3)) == []
     assert chosen.data() == "HV02"
-    stand_in.put(*NewServer("HV04").records(stand_in.cluster))
+    mock_session.put(*NewServer("HV04").records(mock_session.cluster))
     _catch_up(office_bridge, office_facts)
     network = Ref(Kind.NETWORK, 0)
     assert _below(model, network)[-1].startswith("HV04")
     for node in (3, 4):
-        stand_in.remove_node(NodeId(node))
+        mock_session.remove_node(NodeId(node))
     _catch_up(office_bridge, office_facts)
     assert _below(model, Ref(Kind.NODES)) == ["HV01", "HV02", "HV03"]
     assert len(_below(model, network)) == 3
@@ -215,7 +215,7 @@ def test_server_is_added_and_removed(
 
 
 def test_node_icons_never_refer_to_a_removed_node(
-    qtbot: QtBot, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    qtbot: QtBot, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
     picture, tab = NetworkMap(office_facts), VotesPanel(office_facts)
     for widget in (picture, tab):
@@ -223,10 +223,10 @@ def test_node_icons_never_refer_to_a_removed_node(
         office_facts.refreshed.connect(widget.refresh)
         widget.show()
         qtbot.waitExposed(widget)
-    stand_in.put(*NewServer("HV04").records(stand_in.cluster))
+    mock_session.put(*NewServer("HV04").records(mock_session.cluster))
     _catch_up(office_bridge, office_facts)
     assert NodeId(3) in picture.places.nodes
-    stand_in.remove_node(NodeId(3))
+    mock_session.remove_node(NodeId(3))
     office_bridge.tick()
     for widget in (picture, tab):
         assert not widget.grab().isNull()
@@ -238,7 +238,7 @@ def test_nodes_are_below_their_site_and_rack(model: TreeModel, office_bridge: Br
     before = _below(model, Ref(Kind.NODES))
     for node, (site, rack) in enumerate((("South", "R2"), ("North", ""))):
         record = msgspec.structs.replace(cluster.nodes[NodeId(node)], site=site, rack=rack)
-        office_bridge.session.put(record)  # type: ignore[attr-defined]  # a stand-in
+        office_bridge.session.put(record)  # type: ignore[attr-defined]  # a mock
     _catch_up(office_bridge, view)
     assert _below(model, Ref(Kind.NODES)) == ["North", "South", before[2]]
     assert _below(model, place_ref(FaultDomain("South"))) == ["R2"]
@@ -247,7 +247,7 @@ def test_nodes_are_below_their_site_and_rack(model: TreeModel, office_bridge: Br
     assert cell_icon(view, place_ref(FaultDomain("North")))[1] is Ink.MUTED
     # A site with only an evicted server isn't part of the cluster.
     evicted = msgspec.structs.replace(cluster.nodes[NodeId(1)], is_member=False)
-    office_bridge.session.put(evicted)  # type: ignore[attr-defined]  # a stand-in
+    office_bridge.session.put(evicted)  # type: ignore[attr-defined]  # a mock
     _catch_up(office_bridge, view)
     assert _below(model, Ref(Kind.NODES)) == ["South", before[1], before[2]]
     model.set_filter("site:r2")
@@ -258,9 +258,9 @@ def test_nodes_are_below_their_site_and_rack(model: TreeModel, office_bridge: Br
 
 
 def test_running_vm_without_its_network_is_not_shown_as_healthy(
-    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
-    cluster = stand_in.cluster
+    cluster = mock_session.cluster
     vm = next(vm for vm in cluster.vms.values() if vm.is_running)
     link = cluster.links[vm.owner, vm.adapters[0].network]
     group = Ref(Kind.SERVICES)
@@ -273,7 +273,7 @@ def test_running_vm_without_its_network_is_not_shown_as_healthy(
     model.dataChanged.connect(lambda first, last: repainted.append((first.parent(), first.row(), last.row())))
     for is_up, text, tint in ((False, "No network", Rating.BAD), (True, "", None)):
         repainted.clear()
-        stand_in.put(msgspec.structs.replace(link, up=is_up))
+        mock_session.put(msgspec.structs.replace(link, up=is_up))
         _catch_up(office_bridge, office_facts)
         _, state = model.row_cells(index)
         assert (state.text, state.tint) == (text, tint)
@@ -299,7 +299,7 @@ def test_unread_node_looks_neither_healthy_nor_idle(has_role: bool, count: str, 
     del inventory["hosts"][2], inventory["vms"][-1]
     if not has_role:
         del inventory["groups"][-1], inventory["resources"][-1]
-    session = StandInSession(barely_read_record(tmp_path, inventory))
+    session = MockSession(barely_read_record(tmp_path, inventory))
     bridge = Bridge(session)  # type: ignore[arg-type]
     view = ClusterView(bridge)
     session.say(samples=(sample(0, vms=6),))

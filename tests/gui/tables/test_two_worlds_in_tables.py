@@ -22,8 +22,8 @@ from hvgui.gui.model.labels.sources import marks_of
 from hvgui.gui.model.objects import Ref, exists
 from hvgui.gui.tables.stored_files import StoredFileTable, table_for
 from hvgui.requests.core.request import Request
+from mock_session import MockSession
 from read_in_full import imported
-from stand_in import StandInSession
 from two_worlds import (
     ENTERED_SPEED,
     PARTIAL_INVENTORIES,
@@ -56,7 +56,7 @@ def _cells(view: ClusterView, ref: Ref) -> Iterator[Shown]:
 @contextlib.contextmanager
 def _view_of(record: ClusterRecord, seed: int = 1) -> Iterator[ClusterView]:
     """Without a sample, every simulated figure would be a dash in both worlds."""
-    session = StandInSession(record)
+    session = MockSession(record)
     bridge = Bridge(session)
     try:
         view = ClusterView(bridge)

@@ -46,7 +46,7 @@ from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.vms.gpus import SetGpus
 from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
-from stand_in import StandInSession
+from mock_session import MockSession
 
 
 @pytest.fixture
@@ -74,7 +74,7 @@ def _apply(dialog: QWidget) -> QPushButton:
     return button
 
 
-def test_load_is_set_for_several_guests(context: CommandContext, stand_in: StandInSession) -> None:
+def test_load_is_set_for_several_guests(context: CommandContext, mock_session: MockSession) -> None:
     page = _page(context, "load", vm_ref(0), vm_ref(1))
     dialog = page.window()
     page["cpu level"].value = 0.75
@@ -83,8 +83,8 @@ def test_load_is_set_for_several_guests(context: CommandContext, stand_in: Stand
     page["cpu shape"].value = CurveKind.BURSTY
     page["cpu swing"].value = 0.2
     _apply(dialog).click()
-    assert [type(one) for one in stand_in.submitted] == [SetLoad, SetLoad]
-    request = stand_in.submitted[0]
+    assert [type(one) for one in mock_session.submitted] == [SetLoad, SetLoad]
+    request = mock_session.submitted[0]
     assert isinstance(request, SetLoad)
     assert request.load.cpu.kind is CurveKind.BURSTY
     assert request.load.cpu.level == pytest.approx(0.75)
@@ -92,13 +92,13 @@ def test_load_is_set_for_several_guests(context: CommandContext, stand_in: Stand
     before, other = (context.cluster.vms[VmId(number)].load for number in (0, 1))
     assert request.load.cpu.period_seconds == before.cpu.period_seconds
     assert before.memory != other.memory
-    kept = stand_in.submitted[1]
+    kept = mock_session.submitted[1]
     assert isinstance(kept, SetLoad)
     assert kept.load == replace(other, cpu=replace(other.cpu, kind=CurveKind.BURSTY, level=0.75, swing=0.2))
 
 
 @pytest.mark.thorough
-def test_an_untouched_load_stays_as_it_is(context: CommandContext, stand_in: StandInSession) -> None:
+def test_an_untouched_load_stays_as_it_is(context: CommandContext, mock_session: MockSession) -> None:
     for vm in context.cluster.vms.values():
         page = _page(context, "load", vm_ref(vm.id))
         assert list(page.requests()) == []
@@ -145,7 +145,7 @@ def test_gpus_of_several_nodes_keep_what_is_not_changed(context: CommandContext)
     assert list(page.requests()) == [SetGpus(one.id, 3, "NVIDIA L4", 4), SetGpus(other.id, 3, "NVIDIA A2", 0)]
 
 
-def test_video_stream_is_set_for_a_vm(context: CommandContext, stand_in: StandInSession) -> None:
+def test_video_stream_is_set_for_a_vm(context: CommandContext, mock_session: MockSession) -> None:
     page = _page(context, "clients", vm_ref(2))
     dialog = page.window()
     page["video"].value = False
@@ -154,14 +154,14 @@ def test_video_stream_is_set_for_a_vm(context: CommandContext, stand_in: StandIn
     page["connections"].value = 120
     page["bit rate"].value = 1_000_000.0
     _apply(dialog).click()
-    (request,) = stand_in.submitted
+    (request,) = mock_session.submitted
     assert isinstance(request, SetClients)
     assert request.clients.connections == 120
     assert request.clients.video is not None
     assert request.clients.video.bytes_per_second == pytest.approx(1_000_000)
 
 
-def test_invalid_speed_is_reported_and_cannot_be_applied(context: CommandContext, stand_in: StandInSession) -> None:
+def test_invalid_speed_is_reported_and_cannot_be_applied(context: CommandContext, mock_session: MockSession) -> None:
     dialog = link_speed((link_ref(1, 0),), context)
     dialog.open()
     line = dialog.field.control
@@ -173,7 +173,7 @@ def test_invalid_speed_is_reported_and_cannot_be_applied(context: CommandContext
     line.setText("100 Mbit/s")
     assert not dialog.answer.text
     _apply(dialog).click()
-    assert stand_in.submitted == [SetLinkSpeed(NodeId(1), NetworkId(0), 12_500_000.0)]
+    assert mock_session.submitted == [SetLinkSpeed(NodeId(1), NetworkId(0), 12_500_000.0)]
 
 
 def test_findings_are_listed_and_copied(qtbot: QtBot, context: CommandContext) -> None:
@@ -202,7 +202,7 @@ def test_every_shortcut_is_listed(context: CommandContext) -> None:
 
 
 @pytest.mark.thorough
-def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInSession) -> None:
+def test_untouched_values_stay_exact(context: CommandContext, mock_session: MockSession) -> None:
     """Each of these values is more precise than its field shows."""
     vm, cluster = context.cluster.vms[VmId(0)], context.cluster
     policy = FailoverPolicy(most_failures=3, period_hours=6.25)

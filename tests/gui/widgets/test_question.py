@@ -21,9 +21,9 @@ from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import RenameVm
+from mock_session import MockSession
 from pasted_text import copied
 from runbook_labs import OFF, record_of
-from stand_in import StandInSession
 
 
 def _rename(window: MainWindow, *remarks: Remark) -> RequestQuestion:
@@ -46,17 +46,17 @@ def _rename(window: MainWindow, *remarks: Remark) -> RequestQuestion:
     [(Rating.GOOD, "Rename", True), (Rating.WARNING, "Rename", True), (Rating.BAD, "Rename anyway", False)],
 )
 def test_enter_presses_the_main_button_unless_the_answer_is_harmful(
-    qtbot: QtBot, window: MainWindow, stand_in: StandInSession, rating: Rating, button: str, is_sent_by_enter: bool
+    qtbot: QtBot, window: MainWindow, mock_session: MockSession, rating: Rating, button: str, is_sent_by_enter: bool
 ) -> None:
     question = _rename(window, Remark(rating, "Something follows from it."))
     assert question.answer.brief.rating is rating
     assert question.buttons.main.text() == button
     assert question.buttons.main.isEnabled()
     qtbot.keyClick(question.field.control, Qt.Key.Key_Return)
-    assert bool(stand_in.submitted) is is_sent_by_enter
+    assert bool(mock_session.submitted) is is_sent_by_enter
     if not is_sent_by_enter:
         question.buttons.main.click()
-    assert [request.name for request in stand_in.submitted] == ["ARCHIVE"]
+    assert [request.name for request in mock_session.submitted] == ["ARCHIVE"]
 
 
 def test_copy_has_the_guards_and_its_tooltip_only_the_commands(window: MainWindow) -> None:
@@ -71,7 +71,7 @@ def test_copy_has_the_guards_and_its_tooltip_only_the_commands(window: MainWindo
     assert ("Rename-VM" in button.toolTip(), "Assert-" in button.toolTip()) == (True, False)
 
 
-def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(window: MainWindow, stand_in: StandInSession) -> None:
+def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(window: MainWindow, mock_session: MockSession) -> None:
     question = _rename(window)
     assert not question.answer.isVisible()
     question.review.powershell.click()
@@ -83,7 +83,7 @@ def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(window: MainWind
     assert not question.review.powershell.isEnabled()
     question.accept()
     assert question.isVisible()
-    assert stand_in.submitted == []
+    assert mock_session.submitted == []
     question.reject()
 
 

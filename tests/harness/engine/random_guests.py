@@ -39,5 +39,5 @@ _curves = lru_cache(maxsize=16)(Curves)
 
 
 def equal_curves_once(use: Use, curves: list[LoadCurve], usual: list[float] | None, vms: Rows | None) -> Curves:
-    """Stand in for `Curves`. A world without shortcuts still reads all loads each second, but in half the time."""
+    """Mock `Curves`. A world without shortcuts still reads all loads each second, but in half the time."""
     return _curves(use, tuple(curves), usual and tuple(usual)) if vms is None else Curves(use, curves, usual, vms)

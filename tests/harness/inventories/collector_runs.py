@@ -1,4 +1,4 @@
-"""Runs the collector in PowerShell on stand-ins for Windows, without contacting another computer."""
+"""Runs the collector in PowerShell on mocks for Windows, without contacting another computer."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from hvgui.shipped import shipped_file
 from powershell_program import COMMAND, POWERSHELL, WHY_NOT, isolated, quotable
 
 COLLECTOR = quotable(shipped_file("collector/Collect-HvguiInventory.ps1"))
-STAND_INS = quotable(Path(__file__).parents[2] / "exchange" / "data" / "cluster_stand_ins.ps1")
+MOCKS = quotable(Path(__file__).parents[2] / "exchange" / "data" / "cluster_mocks.ps1")
 """OFFICE, where much is old or broken."""
-MEASURED_STAND_INS = STAND_INS.with_name("measured_stand_ins.ps1")
+MEASURED_MOCKS = MOCKS.with_name("measured_mocks.ps1")
 """PLANT, which is healthy and whose load is known."""
 QUIET = {
     "NO_COLOR": "1",
@@ -42,11 +42,11 @@ def run_with(options: list[str], **environment: str) -> subprocess.CompletedProc
     return subprocess.run(arguments, capture_output=True, errors="replace", timeout=300, check=False, env=variables)
 
 
-def module(folder: Path, functions: str, version: str = "", more: str = "", stand_ins: Path = STAND_INS) -> None:
-    """Write a module of stand-ins, with a manifest if it has a version."""
+def module(folder: Path, functions: str, version: str = "", more: str = "", mocks: Path = MOCKS) -> None:
+    """Write a module of mocks, with a manifest if it has a version."""
     folder.mkdir(parents=True)
     name = folder.parent.name if version else folder.name
-    text = f". '{stand_ins}'\n{more}\nExport-ModuleMember -Function {functions}\n"
+    text = f". '{mocks}'\n{more}\nExport-ModuleMember -Function {functions}\n"
     (folder / f"{name}.psm1").write_text(text, encoding="utf-8")
     if version:
         exported = ", ".join(f"'{function}'" for function in functions.split(", "))

@@ -1,4 +1,4 @@
-"""A `powershell` whose host can be followed and changed: see stand_in_changing_host.ps1. It has no real cmdlets."""
+"""A `powershell` whose host can be followed and changed: see mock_changing_host.ps1. It has no real cmdlets."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from collector_runs import QUIET, module
-from host_stand_ins import host_variables
+from host_mocks import host_variables
 from powershell_program import command_with, quotable
 
-_STAND_INS = quotable(Path(__file__).with_name("stand_in_changing_host.ps1"))
+_MOCKS = quotable(Path(__file__).with_name("mock_changing_host.ps1"))
 _BUILT_IN = (
     "Get-WmiObject, Get-WinEvent, Invoke-Command, New-PSSessionOption, Test-Path, Get-ChildItem, New-Item, Remove-Item"
 )
@@ -25,7 +25,7 @@ script, *rest = sys.argv[sys.argv.index("-File") + 1:]
 words = " ".join(word if word.startswith("-") else f"'{word}'" for word in (script, *rest))
 sys.exit(subprocess.call([*command, "-InputFormat", "None", "-Command", f"{start}; & {words}; exit $LASTEXITCODE"]))
 """
-"""Replaces `-File`, so that the stand-ins come before the cmdlets that are built in."""
+"""Replaces `-File`, so that the mocks come before the cmdlets that are built in."""
 _USERS = (
     "hvgui.exchange.inventory.collector",
     "hvgui.real_cluster.powershell.source",
@@ -50,8 +50,8 @@ class ChangingHost:
         self.folder = folder
         variables = QUIET | host_variables(folder, {"files": [], "planned": []} | inventory, condition, at)
         variables |= {"HOST_FAILS": fails, "HOST_IGNORES": ignores, "PSModulePath": str(folder / "modules")}
-        module(folder / "modules" / "Hyper-V", f"*-VM*, *-VHD, {_BUILT_IN}", stand_ins=_STAND_INS)
-        module(folder / "modules" / "CimCmdlets", f"*-Cim*, {_BUILT_IN}", stand_ins=_STAND_INS)
+        module(folder / "modules" / "Hyper-V", f"*-VM*, *-VHD, {_BUILT_IN}", mocks=_MOCKS)
+        module(folder / "modules" / "CimCmdlets", f"*-Cim*, {_BUILT_IN}", mocks=_MOCKS)
         start = "Import-Module CimCmdlets -DisableNameChecking; $PSVersionTable.PSVersion = [version] '5.1'"
         self.command = [sys.executable, "-S", "-c", _LAUNCHER, json.dumps([command_with(variables), start])]
 

@@ -1,4 +1,4 @@
-# Stand-ins for LARGE, a sound cluster of any size. counted_cluster.py makes a module of each section.
+# Mocks for LARGE, a sound cluster of any size. counted_cluster.py makes a module of each section.
 # Every remote operation is written to a file of its session, and takes $env:LARGE_MS.
 
 $NodeCount, $VmCount = [int] $env:LARGE_NODES, [int] $env:LARGE_VMS
@@ -35,7 +35,7 @@ function Get-CimInstance($CimSession, $Query) {
     Count Get-CimInstance $CimSession.ComputerName
     Instances $CimSession.ComputerName ($Query -replace '.* FROM (\w+).*', '$1')
 }
-function Get-StandInWmi([switch] $List, $Class, $ComputerName, $Namespace, $Filter, $Authentication) {
+function Get-MockWmi([switch] $List, $Class, $ComputerName, $Namespace, $Filter, $Authentication) {
     Count Get-WmiObject $ComputerName
     foreach ($instance in Instances $ComputerName $Class) { [pscustomobject] $instance }
     if ($List) {
@@ -44,7 +44,7 @@ function Get-StandInWmi([switch] $List, $Class, $ComputerName, $Namespace, $Filt
         $registry
     }
 }
-function Invoke-StandIn($ComputerName, $ScriptBlock, $ArgumentList) {
+function Invoke-Mock($ComputerName, $ScriptBlock, $ArgumentList) {
     Count Invoke-Command $ComputerName
     & ([scriptblock]::Create("$ScriptBlock")) $ArgumentList
 }

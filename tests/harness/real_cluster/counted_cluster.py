@@ -1,4 +1,4 @@
-"""Runs both scripts, with their parallel sessions, on stand-ins that count remote operations."""
+"""Runs both scripts, with their parallel sessions, on mocks that count remote operations."""
 
 from __future__ import annotations
 
@@ -37,10 +37,10 @@ class CountedCluster:
 
     @contextmanager
     def as_windows(self, collector_text: str = "") -> Iterator[None]:
-        """Have hvgui run the collector, or another release's, on the stand-ins."""
+        """Have hvgui run the collector, or another release's, on the mocks."""
         text = collector_text or COLLECTOR.read_text(encoding="ascii")
         # No module can replace these two in a parallel session, so the copy calls them by other names.
-        text = text.replace("Invoke-Command ", "Invoke-StandIn ").replace("Get-WmiObject", "Get-StandInWmi")
+        text = text.replace("Invoke-Command ", "Invoke-Mock ").replace("Get-WmiObject", "Get-MockWmi")
         script = self._folder / COLLECTOR.name
         script.write_text(text, encoding="ascii")
         with (

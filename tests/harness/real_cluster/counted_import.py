@@ -1,4 +1,4 @@
-"""Runs the real step that imports a VM on the stand-in cluster, and counts its remote operations."""
+"""Runs the real step that imports a VM on the mock cluster, and counts its remote operations."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.real_cluster.steps.proposal import proposal_from_state
 from hvgui.requests.vms.import_and_clone import ImportVm
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from scripted_steps import RealStepScript
 
 EXPORT_FOLDER = "C:\\ClusterStorage\\Volume1\\Exports\\Model"
@@ -26,9 +26,7 @@ class CountedImport(NamedTuple):
     operations: int
 
 
-def run_import(
-    stand_ins: StandInCluster, nodes: int, vms: int, *, intruder_path: str = "", **quirks: Any
-) -> CountedImport:
+def run_import(mocks: MockCluster, nodes: int, vms: int, *, intruder_path: str = "", **quirks: Any) -> CountedImport:
     """Import a copy of the first VM. With `intruder_path`, the last VM is off and has that disk, unseen."""
     record = build_lab_cluster(replace(LARGER, profile="2022", nodes=nodes, machines=typical_vm_mix(vms)))
     world = new_world(record, 1)
@@ -53,8 +51,8 @@ def run_import(
         cluster.put(
             replace(last, disks=(*last.disks, replace(last.disks[0], path=intruder_path, controller_location=9)))
         )
-    script = RealStepScript(stand_ins)
+    script = RealStepScript(mocks)
     script.quirks = quirks
-    stand_ins.do("$global:Operations = 0")
+    mocks.do("$global:Operations = 0")
     output = script.run(proposal, request, cluster, None).output
-    return CountedImport(output, stand_ins.do("$global:Operations"))
+    return CountedImport(output, mocks.do("$global:Operations"))

@@ -6,7 +6,7 @@
         cluster.simulated.apply(LiveMigrate(vm, node))   # DrainNode, CrashNode; `cluster.simulated.silence("HV02")`
         reading = cluster.read()              # lets time pass until the next light reading
 
-`RealScript` runs the script in PowerShell on the stand-ins in stand_in_modules. `ImitatedScript` writes the same
+`RealScript` runs the script in PowerShell on the mocks in mock_modules. `ImitatedScript` writes the same
 lines without a process, for tests that take hundreds of readings. Neither contacts another computer.
 """
 
@@ -159,10 +159,10 @@ def _plain(value: Any) -> Any:
     return value
 
 
-def stand_in_powershell(folder: Path) -> list[str]:
+def mock_powershell(folder: Path) -> list[str]:
     """Return the command of a PowerShell whose CIM cmdlets answer from the files in a folder."""
-    modules = Path(__file__).with_name("stand_in_modules")
-    variables = QUIET | {"PSModulePath": str(modules), "HVGUI_STAND_INS": str(folder), "TZ": "Asia/Kolkata"}
+    modules = Path(__file__).with_name("mock_modules")
+    variables = QUIET | {"PSModulePath": str(modules), "HVGUI_MOCKS": str(folder), "TZ": "Asia/Kolkata"}
     return command_with(variables)
 
 
@@ -172,14 +172,14 @@ class RealScript:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
         self._output: queue.SimpleQueue[bytes | int] = queue.SimpleQueue()
-        self.process = ScriptProcess(stand_in_powershell(folder), self._output.put)
+        self.process = ScriptProcess(mock_powershell(folder), self._output.put)
 
     def close(self) -> None:
         """End the PowerShell."""
         self.process.close()
 
     def write_tables(self, question: ScriptQuestion, tables: Tables) -> None:
-        """Write the files from which the stand-ins answer a question."""
+        """Write the files from which the mocks answer a question."""
         for query in queries_for(question):
             text = json.dumps(tables(question.computer, query.wmi_class))
             (self.folder / f"{question.computer} {query.wmi_class}.json").write_text(text, encoding="ascii")
@@ -278,7 +278,7 @@ class ScriptedCluster:
     # What the source calls
 
     def start_script(self, output: OnOutput) -> ScriptedCluster:
-        """Stand in for a new process."""
+        """Mock a new process."""
         self.output = output
         self.started_ms.append(self.simulated.now_ms)
         return self
@@ -293,7 +293,7 @@ class ScriptedCluster:
         self._unanswered, self._under_way = [], []
 
     def collect(self, host: str, options: CollectorOptions, told: OnCollectorStep) -> bytes:
-        """Stand in for the collector."""
+        """Mock the collector."""
         self.collected.append((self.simulated.now_ms, host, options))
         told(CollectorStep(1, 4, "HV01 (1 of 4): 12 VMs"))
         inventory = self.simulated.full_reading().inventory

@@ -1,9 +1,9 @@
 """Sends steps to scripts that change a simulation, so that readings show what the scripts did, and not what was meant.
 
-    sender = ScriptedSender(source, RealStepScript(stand_in_cluster))
+    sender = ScriptedSender(source, RealStepScript(mock_cluster))
     gate = ChangeGate(session, sender)
 
-`RealStepScript` runs the step's own script in PowerShell 7, on stand-ins that are in the state of the simulation. What
+`RealStepScript` runs the step's own script in PowerShell 7, on mocks that are in the state of the simulation. What
 has changed there is then asked of the simulation. `ImitatedStepScript` needs no process, for tests with many steps.
 A script begins with the next reading, and ends when the simulation has done its work, as the real commands do.
 """
@@ -36,8 +36,8 @@ from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from powershell_stand_ins import StandInCluster
-from stand_in_state import State, state_of, vm_state
+from mock_cluster import MockCluster
+from mock_state import State, state_of, vm_state
 from stepped_source import SteppedSource
 
 SENDING = "hvgui-step sending\n"
@@ -99,14 +99,14 @@ class ImitatedStepScript:
 
 
 class RealStepScript:
-    """The step's own script in PowerShell. `quirks` are those of stand_in_cluster.ps1."""
+    """The step's own script in PowerShell. `quirks` are those of mock_cluster.ps1."""
 
-    def __init__(self, stand_ins: StandInCluster) -> None:
-        self._stand_ins = stand_ins
+    def __init__(self, mocks: MockCluster) -> None:
+        self._mocks = mocks
         self.quirks: dict[str, Any] = {}
         self.send_by_ms = 2**60
         self.commands: list[str] = []
-        """The changing commands that the stand-ins have got."""
+        """The changing commands that the mocks have got."""
 
     def run(self, proposal: StepProposal, meant: Request, cluster: Cluster, stop: Break | None) -> Ran:
         """See StepScript."""
@@ -119,12 +119,12 @@ class RealStepScript:
             _add_export(before, proposal.script, cluster, meant)
         quirks = {"freeMegabytes": min(cluster.free_bytes().values()) >> 20} | self.quirks
         quirks |= {} if stop is None else {"interruptAt" if stop.is_killed else "cutAt": stop.changes}
-        self._stand_ins.begin(before, proposal.script, cluster.profile.name, **quirks)
+        self._mocks.begin(before, proposal.script, cluster.profile.name, **quirks)
         away = [cluster.vms[vm].guid for node in cluster.nodes for vm in drained_vms(cluster, node)]
-        self._stand_ins.do("$global:Drained = $Real.vms.Where({ $question.given -contains $_.Id })", away)
-        ran = self._stand_ins.run(as_file=True, SendBy=self.send_by_ms)
+        self._mocks.do("$global:Drained = $Real.vms.Where({ $question.given -contains $_.Id })", away)
+        ran = self._mocks.run(as_file=True, SendBy=self.send_by_ms)
         self.commands += ran.commands
-        after = self._stand_ins.state()
+        after = self._mocks.state()
         assert not after["harm"], after["harm"]
         return Ran(ran.said + "\n", list(_requests_between(before, after, cluster, meant)))
 

@@ -13,7 +13,7 @@ from hvgui.exchange.imports.found_vms import FoundVm
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.requests.vms.import_and_clone import ImportVm
-from stand_in_state import State, vm_state
+from mock_state import State, vm_state
 
 NEW_ID = "11111111-2222-4333-8444-555555555555"
 EXPORT_FOLDER = "C:\\ClusterStorage\\Volume2\\Exports\\Model"
@@ -41,7 +41,7 @@ def import_of(export: FoundVm, cluster: Cluster, **choices: Any) -> ImportVm:
 
 
 def put_export(state: State, cluster: Cluster, name: str) -> State:
-    """Give the stand-in cluster an export of a VM in `EXPORT_FOLDER`, and return the exported VM."""
+    """Give the mock cluster an export of a VM in `EXPORT_FOLDER`, and return the exported VM."""
     vm = vm_named(cluster, name)
     exported = vm_state(cluster, vm)
     state["files"]["shared"][f"{EXPORT_FOLDER}\\Virtual Machines\\{vm.guid.upper()}.vmcx"] = exported

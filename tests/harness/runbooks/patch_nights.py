@@ -1,4 +1,4 @@
-"""Whole patch nights on the stand-in cluster: in one go, and interrupted at every moment and continued."""
+"""Whole patch nights on the mock cluster: in one go, and interrupted at every moment and continued."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from hvgui.cluster.records.settings import RepairWait
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
+from mock_cluster import MockCluster, Run
+from mock_state import differences
 from pool_labs import pool_record
-from powershell_stand_ins import Run, StandInCluster
 from runbook_labs import Rehearsed, rehearsed
-from stand_in_state import differences
 
 _CTRL_C = 130
 _INSTALL = "$Real.nodes.Values.Where({ -not $_.isMember }).ForEach({ $_.BuildNumber = 30000 })"
@@ -54,7 +54,7 @@ def rehearsal_of(night: PatchNight) -> Rehearsed:
     return rehearsed(night_record(night.release, night.nodes, has_pool=night.has_pool), request)
 
 
-def begin_night(real: StandInCluster, night: PatchNight, **quirks: Any) -> Run:
+def begin_night(real: MockCluster, night: PatchNight, **quirks: Any) -> Run:
     """Run the script of a night on a cluster whose moves and repairs take time."""
     found = rehearsal_of(night)
     usual = {"drainTakesDrives": night.drain_takes_drives, "movesTakeTime": True, "repairs": 2, "byHand": _INSTALL}
@@ -62,8 +62,8 @@ def begin_night(real: StandInCluster, night: PatchNight, **quirks: Any) -> Run:
     return real.run()
 
 
-def wrong_at_the_end(real: StandInCluster, night: PatchNight, run: Run) -> dict[str, Any]:
-    """Return how the stand-in differs from what the lab predicts, and the harm that was done on the way."""
+def wrong_at_the_end(real: MockCluster, night: PatchNight, run: Run) -> dict[str, Any]:
+    """Return how the mock differs from what the lab predicts, and the harm that was done on the way."""
     state, lab = real.state(), rehearsal_of(night).after
     # The cluster chooses the coordinators, and in an upgrade also where the VMs end up.
     free = ("/OwnerNode", *(("/ComputerName", "/BuildNumber") if night.is_upgrade else ()))
@@ -82,7 +82,7 @@ def wrong_at_the_end(real: StandInCluster, night: PatchNight, run: Run) -> dict[
 
 
 def interrupted_nights(
-    real: StandInCluster, night: PatchNight, moments: range = range(1, 1000)
+    real: MockCluster, night: PatchNight, moments: range = range(1, 1000)
 ) -> Iterator[tuple[int, dict[str, Any]]]:
     """Press Ctrl+C at each of these moments, start the script again and accept its offer. Yield what ends wrong."""
     for moment in moments:

@@ -1,4 +1,4 @@
-"""The round trip of a lab: its runbook runs against the stand-in cluster, which must then be equal to the lab."""
+"""The round trip of a lab: its runbook runs against the mock cluster, which must then be equal to the lab."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from hvgui.exchange.runbook.script import runbook_script
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.file.schema import decompress_state
-from powershell_stand_ins import Run, StandInCluster
-from stand_in_state import State, differences, state_of
+from mock_cluster import MockCluster, Run
+from mock_state import State, differences, state_of
 
 if TYPE_CHECKING:
     from hvgui.gui.shell.application import Application
 
 
 def assert_runbook_matches_lab(
-    real: StandInCluster,
+    real: MockCluster,
     lab: Application | Path,
     *,
     prepare: Callable[[State], object] | None = None,
@@ -29,10 +29,10 @@ def assert_runbook_matches_lab(
     ignoring: tuple[str, ...] = (),
     **quirks: Any,
 ) -> Run:
-    """Run the runbook of a window's lab, or of a lab file, on stand-ins that begin as that lab began.
+    """Run the runbook of a window's lab, or of a lab file, on mocks that begin as that lab began.
 
     `prepare` adds what only the real cluster has, such as an export. `answers` are the parameters of the script.
-    Differences whose path contains a text of `ignoring` don't count. stand_in_cluster.ps1 lists the quirks.
+    Differences whose path contains a text of `ignoring` don't count. mock_cluster.ps1 lists the quirks.
     """
     if isinstance(lab, Path):
         path, until_ns, at_end = lab, 0, Lab.load(lab).world.cluster
@@ -52,7 +52,7 @@ def assert_runbook_matches_lab(
     assert run.code == 0, run.said
     unequal = differences(real.state(), state_of(at_end))
     unexpected = {place: values for place, values in unequal.items() if not any(text in place for text in ignoring)}
-    assert not unexpected, f"On the stand-ins, and in the lab: {unexpected}"
+    assert not unexpected, f"On the mocks, and in the lab: {unexpected}"
     return run
 
 

@@ -151,7 +151,7 @@ class Case(NamedTuple):
     changes: dict[str, Any] | None = None
     """Changes to the lab's record."""
     by_hand: str = ""
-    """The administrator's manual work for a step that waits for it, as PowerShell on the stand-in's state."""
+    """The administrator's manual work for a step that waits for it, as PowerShell on the mock's state."""
     has_pool: bool = False
 
     def record(self) -> ClusterRecord:

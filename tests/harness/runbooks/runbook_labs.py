@@ -21,7 +21,7 @@ from hvgui.exchange.runbook.script import runbook_script
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.requests.core.request import Request
-from stand_in_state import State, state_of
+from mock_state import State, state_of
 from storage_labs import VOLUME1, VOLUME2, storage_record
 
 RUNS, OFF, ALONE, ALONE_OFF = (VmId(number) for number in range(4))

@@ -1,7 +1,7 @@
 """A runbook does what the lab did, and nothing else.
 
-The collector reads a stand-in cluster, and a lab of that reading takes a random sequence: fixes of Health, an option
-of Capacity, and other requests. Somebody then changes unrelated settings on the stand-ins, and the runbook runs. Read
+The collector reads a mock cluster, and a lab of that reading takes a random sequence: fixes of Health, an option
+of Capacity, and other requests. Somebody then changes unrelated settings on the mocks, and the runbook runs. Read
 again by the collector, the cluster has to equal the lab, with those settings still changed.
 """
 
@@ -16,7 +16,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
-from ailing_stand_ins import AilingCluster, ailing_cluster, drive_state, server_state
+from ailing_mocks import AilingCluster, ailing_cluster, drive_state, server_state
 from collector_runs import COLLECTOR
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -51,15 +51,15 @@ from hvgui.requests.storage.pool import AddDrives, ReplaceDrive
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
-from powershell_stand_ins import Run, StandInCluster
+from mock_cluster import MockCluster, Run
+from mock_state import State, differences, state_of
 from random_requests import random_request
-from stand_in_state import State, differences, state_of
 
 OPTIONS = ("shrink", "memory", "nodes", "drives", "storage", "replacement", "new-vms")
 """Every second seed applies one of these kinds, each in its turn."""
 _Place = tuple[str | int, ...]
 _Change = tuple[_Place, Any]
-"""A new value for a place in the state of the stand-ins."""
+"""A new value for a place in the state of the mocks."""
 _BY_HAND = """
 $step = [regex]::Matches("$Said", 'Step (\\d+) begins')[-1].Groups[1].Value
 foreach ($change in $Real.byHand[$step]) {
@@ -270,7 +270,7 @@ def _comparable(cluster: Cluster) -> State:
     return state
 
 
-def _reading(real: StandInCluster, path: Path, history: Sequence[Any] = ()) -> ClusterRecord:
+def _reading(real: MockCluster, path: Path, history: Sequence[Any] = ()) -> ClusterRecord:
     content = real.collect(COLLECTOR, path)
     assert all("node is down" in problem["message"] for problem in content["problems"]), content["problems"]
     path.write_text(json.dumps(content | {"history": history}), encoding="utf-8")
@@ -286,7 +286,7 @@ def everything_to_cover() -> set[str]:
     return {f"Health: {kind.__name__}" for kind in steps} | {f"Capacity: {kind}" for kind in OPTIONS}
 
 
-def run_sequence(real: StandInCluster, seed: int, folder: Path) -> SequenceResult:
+def run_sequence(real: MockCluster, seed: int, folder: Path) -> SequenceResult:
     """Take one seed from the first reading to the second."""
     dice = Random(seed)
     ailing = ailing_cluster(dice, folder)
@@ -303,7 +303,7 @@ def run_sequence(real: StandInCluster, seed: int, folder: Path) -> SequenceResul
     faults = _run(real, ailing._replace(state=state), lab, runbook, previews=seed % 5 == 0)
     if not faults:
         again = _comparable(Cluster(_reading(real, folder / "after.json")))
-        # The stand-ins drain to any node, and an import gives a node the memory that its VMs need.
+        # The mocks drain to any node, and an import gives a node the memory that its VMs need.
         for host in json.loads((folder / "after.json").read_bytes())["hosts"]:
             again["nodes"][host["ComputerName"]]["memoryBytes"] = host["ComputerSystem"]["TotalPhysicalMemory"]
         wrong = differences(again | {"harm": real.do(", $Real.harm")}, expected)
@@ -325,9 +325,7 @@ def run_sequence(real: StandInCluster, seed: int, folder: Path) -> SequenceResul
     return SequenceResult(faults, lab.covered, runbook, count)
 
 
-def _run(
-    real: StandInCluster, ailing: AilingCluster, lab: _Rehearsal, runbook: Runbook, *, previews: bool
-) -> list[str]:
+def _run(real: MockCluster, ailing: AilingCluster, lab: _Rehearsal, runbook: Runbook, *, previews: bool) -> list[str]:
     """Run the runbook, and return why it stopped. `previews`: with `-WhatIf` first."""
     by_hand, waiting = {}, list(lab.by_hand)
     for step in runbook.steps:

@@ -1,4 +1,4 @@
-"""Watch-HvguiCluster.ps1 in PowerShell, on stand-ins that a simulation answers."""
+"""Watch-HvguiCluster.ps1 in PowerShell, on mocks that a simulation answers."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from scripted_cluster import (
     SCRIPT,
     ImitatedScript,
     RealScript,
+    mock_powershell,
     small_record,
-    stand_in_powershell,
 )
 from simulated_wmi import DENIED, SimulatedWmi
 
@@ -132,7 +132,7 @@ def test_node_that_hangs_holds_up_no_other(script: RealScript) -> None:
 @pytest.mark.thorough
 def test_script_ends_with_its_input_although_a_query_hangs(tmp_path: Path) -> None:
     (tmp_path / "STUCK.hangs").touch()
-    command = [*stand_in_powershell(tmp_path), "-InputFormat", "None", "-File", str(SCRIPT)]
+    command = [*mock_powershell(tmp_path), "-InputFormat", "None", "-File", str(SCRIPT)]
     line = ScriptQuestion(1, "STUCK", Part.STATES).line()
     ended = subprocess.run(command, input=line, capture_output=True, timeout=120, check=False)
     assert (ended.returncode, ended.stdout, ended.stderr) == (0, b"", b"")

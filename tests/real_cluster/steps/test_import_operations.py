@@ -6,28 +6,28 @@ import pytest
 
 from counted_import import EXPORT_FOLDER, run_import
 from hvgui.real_cluster.steps.step_process import script_result
+from mock_cluster import PWSH, MockCluster
 from powershell_program import WHY_NOT
-from powershell_stand_ins import PWSH, StandInCluster
 
 pytestmark = [pytest.mark.skipif(not PWSH, reason=WHY_NOT), pytest.mark.thorough]
 
 
 @pytest.fixture(scope="module")
-def stand_ins(tmp_path_factory):
-    with contextlib.closing(StandInCluster(tmp_path_factory.mktemp("import"))) as cluster:
+def mocks(tmp_path_factory):
+    with contextlib.closing(MockCluster(tmp_path_factory.mktemp("import"))) as cluster:
         yield cluster
 
 
-def test_operations_do_not_grow_with_the_vms(stand_ins):
-    few, many = (run_import(stand_ins, 2, vms) for vms in (4, 20))
+def test_operations_do_not_grow_with_the_vms(mocks):
+    few, many = (run_import(mocks, 2, vms) for vms in (4, 20))
     assert "hvgui-step finished" in many.output
     assert 0 < few.operations == many.operations
 
 
 @pytest.mark.parametrize("is_wmi_silent", [False, True])
 @pytest.mark.parametrize("folder", [EXPORT_FOLDER.lower(), "C:\\ClusterStorage\\Volume1\\COPY"])
-def test_vm_with_a_disk_in_either_folder_keeps_the_step_unsent(stand_ins, folder, is_wmi_silent):
+def test_vm_with_a_disk_in_either_folder_keeps_the_step_unsent(mocks, folder, is_wmi_silent):
     path = f"{folder}\\other.vhdx"
-    output = run_import(stand_ins, 2, 4, intruder_path=path, noSettingData=is_wmi_silent).output
+    output = run_import(mocks, 2, 4, intruder_path=path, noSettingData=is_wmi_silent).output
     assert f"uses {path}. An export and a copy each need a folder that no VM uses." in script_result(output, 1).error
     assert "hvgui-step sending" not in output

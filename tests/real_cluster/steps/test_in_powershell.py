@@ -1,4 +1,4 @@
-"""The scripts of steps in a real PowerShell, on stand-ins whose VMs all have one name that looks like code."""
+"""The scripts of steps in a real PowerShell, on mocks whose VMs all have one name that looks like code."""
 
 import contextlib
 import queue
@@ -26,25 +26,25 @@ from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from mock_cluster import PWSH, MockCluster, as_if_windows_powershell, mock_module
+from mock_state import state_of
 from pool_labs import pool_record
 from powershell_program import WHY_NOT, command_with
-from powershell_stand_ins import PWSH, StandInCluster, as_if_windows_powershell, stand_in_module
 from scripted_steps import RealStepScript, ScriptedSender
-from stand_in_state import state_of
 from stepped_source import SteppedSource
 
 pytestmark = pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 
 
 @pytest.fixture(scope="module")
-def stand_ins(tmp_path_factory):
-    with contextlib.closing(StandInCluster(tmp_path_factory.mktemp("steps"))) as cluster:
+def mocks(tmp_path_factory):
+    with contextlib.closing(MockCluster(tmp_path_factory.mktemp("steps"))) as cluster:
         yield cluster
 
 
 @pytest.fixture
-def script(stand_ins):
-    return RealStepScript(stand_ins)
+def script(mocks):
+    return RealStepScript(mocks)
 
 
 @pytest.fixture
@@ -170,7 +170,7 @@ def test_a_script_runs_as_a_file_in_a_process_of_its_own(carried, tmp_path, monk
     proposal, cluster = carried.prepare(carried.ready_for("start")), carried.simulated.world.cluster
     state = state_of(cluster)
     state["quirks"]["ignores"] = "Start-VM"
-    variables = stand_in_module(tmp_path, state, proposal.script, cluster.profile.name)
+    variables = mock_module(tmp_path, state, proposal.script, cluster.profile.name)
     command = command_with(variables)
     results = queue.SimpleQueue()
     with contextlib.closing(PowerShellSender(cluster.name, StepProcesses(lambda: command))) as sender:
@@ -216,7 +216,7 @@ def test_a_failed_vm_is_started(script, tmp_path):
 @pytest.mark.parametrize("kind", ["live migrate", "drain", "memory", "add disk", "import"])
 def test_copied_commands_run_without_hvguis_functions(carried, tmp_path, kind):
     proposal = carried.prepare(carried.ready_for(kind))
-    with contextlib.closing(StandInCluster(tmp_path)) as fresh_console:
+    with contextlib.closing(MockCluster(tmp_path)) as fresh_console:
         pasted = replace(proposal, script=proposal.pasted)
         ran = RealStepScript(fresh_console).run(pasted, proposal.request, carried.simulated.world.cluster, None)
     (request,) = ran.requests

@@ -1,4 +1,4 @@
-"""The six steps of a host without a cluster, on stand-ins that have neither WinRM nor the cluster module."""
+"""The six steps of a host without a cluster, on mocks that have neither WinRM nor the cluster module."""
 
 import contextlib
 import json

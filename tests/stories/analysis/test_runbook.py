@@ -24,7 +24,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import SetNotes
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from round_trip import assert_runbook_matches_lab
 from runbook_labs import record_of
 from small_cluster import small_record
@@ -116,7 +116,7 @@ def test_clearing_a_step_that_another_one_needs_shows_a_warning(
 @pytest.mark.thorough
 @pytest.mark.release
 def test_round_trip_notices_a_cluster_that_ends_unlike_the_lab(
-    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], real: StandInCluster
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], real: MockCluster
 ) -> None:
     app = furnished(record_of())
     bridge = app.window.context.bridge

@@ -1,6 +1,6 @@
 """Steps on a followed cluster, from the right click to the reading that confirms them.
 
-Those of `admin` run in PowerShell on stand-ins. On a computer without it, they go straight to the simulation.
+Those of `admin` run in PowerShell on mocks. On a computer without it, they go straight to the simulation.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
-from powershell_stand_ins import PWSH, StandInCluster
+from mock_cluster import PWSH, MockCluster
 from scripted_steps import RealStepScript, ScriptedSender
 from stepped_source import SteppedSource
 from strictness.surroundings import OWN_FIXED_FAMILY
@@ -53,9 +53,9 @@ def record():
 
 
 @pytest.fixture(scope="module")
-def stand_ins(tmp_path_factory):
+def mocks(tmp_path_factory):
     with (
-        contextlib.closing(StandInCluster(tmp_path_factory.mktemp("steps")))
+        contextlib.closing(MockCluster(tmp_path_factory.mktemp("steps")))
         if PWSH
         else contextlib.nullcontext() as started
     ):
@@ -63,9 +63,9 @@ def stand_ins(tmp_path_factory):
 
 
 class Administrator:
-    def __init__(self, qtbot, follow, record, stand_ins, *, is_practice=False):
+    def __init__(self, qtbot, follow, record, mocks, *, is_practice=False):
         source = SteppedSource(SimulatedCluster(record), is_practice=is_practice)
-        self.sender = stand_ins and ScriptedSender(source, RealStepScript(stand_ins))
+        self.sender = mocks and ScriptedSender(source, RealStepScript(mocks))
         self.followed = follow(source, sender=self.sender)
         self.qtbot, self.app = qtbot, self.followed.app
         self.grown = []
@@ -141,8 +141,8 @@ class Administrator:
 
 
 @pytest.fixture
-def admin(qtbot, follow, record, stand_ins):
-    return Administrator(qtbot, follow, record, stand_ins)
+def admin(qtbot, follow, record, mocks):
+    return Administrator(qtbot, follow, record, mocks)
 
 
 def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_listed(admin, qtbot, tmp_path: Path):
@@ -317,9 +317,9 @@ def test_no_button_of_a_confirmation_moves_in_any_fixed_font(qtbot, follow, reco
 
 
 @pytest.mark.thorough
-def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record, stand_ins):
+def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record, mocks):
     for is_practice in (False, True):
-        admin = Administrator(qtbot, follow, record, stand_ins if is_practice else None, is_practice=is_practice)
+        admin = Administrator(qtbot, follow, record, mocks if is_practice else None, is_practice=is_practice)
         admin.allow()
         dialog = admin.open_dialog(node_ref(admin.followed.node("HV01")), "file.import-vm")
         qtbot.waitUntil(dialog.buttons.main.isEnabled)

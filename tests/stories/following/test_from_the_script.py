@@ -1,4 +1,4 @@
-"""The way of a reading: a simulation, stand-ins for WMI, the real script in PowerShell 7, the window, a replay."""
+"""The way of a reading: a simulation, mocks for WMI, the real script in PowerShell 7, the window, a replay."""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 class Browser(QObject):
-    """A stand-in for the browser that records the URLs it receives."""
+    """A mock for the browser that records the URLs it receives."""
 
     def __init__(self) -> None:
         super().__init__()

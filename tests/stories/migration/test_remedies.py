@@ -112,7 +112,7 @@ def test_percentage_of_a_compressed_pass_agrees_with_the_memory_left(qtbot, furn
 
 @pytest.mark.thorough
 @pytest.mark.release
-def test_imported_vm_with_a_local_iso_from_the_right_click_to_the_stand_ins(qtbot, furnished, tmp_path, real):
+def test_imported_vm_with_a_local_iso_from_the_right_click_to_the_mocks(qtbot, furnished, tmp_path, real):
     inventory = realistic_inventory()
     vm_entry(inventory, "ERP")["DvdDrives"][0]["Path"] = "D:\\ISO\\setup.iso"
     app = furnished(cluster_of(inventory, tmp_path).record())

@@ -1,4 +1,4 @@
-"""A user reads a real cluster, and reads it again a week later, with a stand-in for PowerShell."""
+"""A user reads a real cluster, and reads it again a week later, with a mock for PowerShell."""
 
 from __future__ import annotations
 
@@ -21,20 +21,20 @@ from hvgui.gui.widgets.form_dialog import FormDialog
 from small_cluster import small_record
 from user_actions import cluster_of, press, run_command, visible_page, visible_widget
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell")
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell")
 
 
 @pytest.fixture
 def set_script(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
     """Set what the fake PowerShell does, as lines of a shell script. `$out` is the output file."""
-    stand_in = tmp_path / "bin" / "powershell"
-    stand_in.parent.mkdir()
-    monkeypatch.setenv("PATH", f"{stand_in.parent}:/usr/bin:/bin")
+    mock_program = tmp_path / "bin" / "powershell"
+    mock_program.parent.mkdir()
+    monkeypatch.setenv("PATH", f"{mock_program.parent}:/usr/bin:/bin")
 
     def answer(*lines: str) -> None:
         find = 'while [ "$1" != -OutFile ]; do shift; done; out="$2"'
-        stand_in.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
-        stand_in.chmod(0o755)
+        mock_program.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
+        mock_program.chmod(0o755)
 
     answer("exit 4")
     return answer

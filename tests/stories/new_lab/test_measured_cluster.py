@@ -10,7 +10,7 @@ import pytest
 from PySide6.QtWidgets import QApplication, QDialog, QPushButton
 from pytestqt.qtbot import QtBot
 
-from collector_runs import MEASURED_STAND_INS, QUIET, needs_powershell
+from collector_runs import MEASURED_MOCKS, QUIET, needs_powershell
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.new_lab.import_cluster import ReadClusterPage
@@ -23,20 +23,20 @@ from user_actions import cluster_of, press, run_command, select_object, visible_
 
 pytestmark = [
     needs_powershell,
-    pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell"),
+    pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell"),
 ]
 
 
 @pytest.fixture(autouse=True)
 def _windows_powershell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """A `powershell` that runs the script it's given in PowerShell 7, on the stand-ins."""
+    """A `powershell` that runs the script it's given in PowerShell 7, on the mocks."""
     program = tmp_path / "bin" / "powershell"
     program.parent.mkdir()
     lines = (
         "#!/bin/sh",
         'while [ "$1" != -File ]; do shift; done; export SCRIPT="$2"; shift 2',
         f'echo "$*" > "{tmp_path}/arguments"',
-        f'exec "{POWERSHELL}" -NoProfile -NonInteractive -Command ". \'{MEASURED_STAND_INS}\'; & \\$env:SCRIPT $*"',
+        f'exec "{POWERSHELL}" -NoProfile -NonInteractive -Command ". \'{MEASURED_MOCKS}\'; & \\$env:SCRIPT $*"',
     )
     program.write_text("\n".join(lines), encoding="utf-8")
     program.chmod(0o755)

@@ -126,7 +126,7 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
     second, go_on = threading.Event(), threading.Event()
     write = export_work.export_vm
 
-    def waiting(plan, into, *, watch):  # type: ignore[no-untyped-def]  # stands in for export_vm
+    def waiting(plan, into, *, watch):  # type: ignore[no-untyped-def]  # mocks export_vm
         if plan.vm.name == "VM01":
             watch(0, 1)
             second.set()

@@ -43,7 +43,7 @@ from import_labs import EXPORT_FOLDER, NEW_ID, put_export, write_export
 from live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, pause, right_click
 from lockstep import PATIENCE_SECONDS, finish_deferred_work
 from long_form import short_or_long
-from powershell_stand_ins import StandInCluster
+from mock_cluster import MockCluster
 from realistic_inventory import write_realistic_inventory
 from round_trip import assert_runbook_matches_lab
 from small_cluster import CLIENTS
@@ -438,7 +438,7 @@ def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, mon
     read = contents.scan_for_vms
     begun, go_on = threading.Event(), threading.Event()
 
-    def slow(path, cluster, told):  # type: ignore[no-untyped-def]  # stands in for look_into
+    def slow(path, cluster, told):  # type: ignore[no-untyped-def]  # mocks look_into
         begun.set()
         assert go_on.wait(PATIENCE_SECONDS)
         return read(path, cluster, told)
@@ -512,8 +512,8 @@ def test_copy_that_was_started_elsewhere_opens_from_its_task(qtbot: QtBot, furni
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("source", ["export", "VM"])
-def test_import_on_a_realistic_cluster_leaves_the_stand_ins_equal_to_the_lab(
-    qtbot: QtBot, furnished: Furnish, real: StandInCluster, tmp_path: Path, source: str
+def test_import_on_a_realistic_cluster_leaves_the_mocks_equal_to_the_lab(
+    qtbot: QtBot, furnished: Furnish, real: MockCluster, tmp_path: Path, source: str
 ) -> None:
     grove = Lab.load(write_realistic_inventory(tmp_path)).world.cluster
     app = furnished(grove.record())

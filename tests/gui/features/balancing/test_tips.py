@@ -44,8 +44,8 @@ from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.settings.cluster_pages.balancing_page import settings_forecast
 from hvgui.gui.style.theme import Theme
+from mock_session import MockSession
 from small_cluster import small_record, small_vm
-from stand_in import StandInSession
 
 MANUAL = LoadWatch(WatchMode.MANUAL)
 PROCESSORS = WatchedResource.PROCESSORS
@@ -81,7 +81,7 @@ def figures(*processors: float, counted: int = 30, others: float = 0.1) -> Balan
     return BalancingMetrics(0, now, samples, np.full(nodes if counted else 0, counted, dtype=np.int64))
 
 
-class WatchedSession(StandInSession):
+class WatchedSession(MockSession):
     """Returns the measured loads immediately."""
 
     def __init__(self, record: ClusterRecord) -> None:

@@ -11,7 +11,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
-from stand_in import StandInSession
+from mock_session import MockSession
 
 LOST = Event(1, 65 * 10**9, Level.ERROR, "vm-lost", "SQL01 was lost with HV01", vm=VmId(2), node=NodeId(0))
 NEWER = Event(2, 70 * 10**9, Level.INFORMATION, "a-code-of-tomorrow", "Something new")
@@ -21,12 +21,12 @@ OLDER_ROW = 1
 
 
 @pytest.fixture
-def area(qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession) -> EventArea:
+def area(qtbot: QtBot, office_bridge: Bridge, mock_session: MockSession) -> EventArea:
     made = EventArea(office_bridge)
     qtbot.addWidget(made)
     made.resize(1_400, 400)
     made.show()
-    stand_in.say(events=(LOST, NEWER))
+    mock_session.say(events=(LOST, NEWER))
     office_bridge.tick()
     return made
 

@@ -36,7 +36,7 @@ from hvgui.gui.style.translate import use_terms_of
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.lab.messages.frames import JobEnds
 from hvgui.requests.catalogue import REQUEST_TYPES
-from stand_in import StandInSession
+from mock_session import MockSession
 
 
 def _task(number: int, phase: Phase = Phase.COPYING) -> Task:
@@ -85,13 +85,13 @@ def _bars(model: TaskModel, view: ClusterView) -> set[int | None]:
 
 
 def test_a_migration_shows_pass_percent_and_time_left(
-    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
     task = _task(3)
-    stand_in.time_ns = nanoseconds(37)
-    vm = stand_in.cluster.vms[VmId(3)]
-    stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
-    stand_in.say(migrations=(_progress(3),))
+    mock_session.time_ns = nanoseconds(37)
+    vm = mock_session.cluster.vms[VmId(3)]
+    mock_session.put(task, msgspec.structs.replace(vm, task=task.id))
+    mock_session.say(migrations=(_progress(3),))
     _catch_up(office_bridge, office_facts)
     assert _row(model, 0)[2] == "Copying, 25 % of pass 2", "A guess would contradict the forecast that is coming."
     # Until then, the bar goes by steps: setup, the first pass, and an eighth of the step for later passes.
@@ -100,7 +100,7 @@ def test_a_migration_shows_pass_percent_and_time_left(
     words = _row(model, 0)
     assert words[:5] == [
         vm.name,
-        f"Live migration to {stand_in.cluster.nodes[NodeId(1)].name}",
+        f"Live migration to {mock_session.cluster.nodes[NodeId(1)].name}",
         "Copying, 25 % of pass 2, about 30 s left",
         "Cancel",
         "00:37",
@@ -112,16 +112,16 @@ def test_a_migration_shows_pass_percent_and_time_left(
 
 
 def test_ended_tasks_keep_their_results(
-    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
-    stand_in.put(_task(0), _task(1))
+    mock_session.put(_task(0), _task(1))
     _catch_up(office_bridge, office_facts)
     result = MigrationResult(41.5, 3, 0.085, 5 * GIB, converged=True, connections_lost=2)
     ended = msgspec.structs.replace(
         _task(0), state=TaskState.SUCCEEDED, phase=Phase.ENDED, ended_ns=nanoseconds(41.5), result=result
     )
-    stand_in.end(ended)
-    stand_in.put(_task(2))
+    mock_session.end(ended)
+    mock_session.put(_task(2))
     _catch_up(office_bridge, office_facts)
     assert model.rowCount() == 3
     assert model.under_way == 2
@@ -130,36 +130,36 @@ def test_ended_tasks_keep_their_results(
     assert words[6] == "Succeeded, 3 passes"
     assert words[8] == "42 s, blackout 85 ms, 5 GB sent, 2 connections lost"
     failed = msgspec.structs.replace(_task(1), state=TaskState.FAILED, phase=Phase.ENDED, message="The link was cut.")
-    stand_in.end(failed)
+    mock_session.end(failed)
     _catch_up(office_bridge, office_facts)
     assert [_row(model, row)[2] for row in (1, 2)] == ["The link was cut.", words[2]], "the newest first"
 
 
 def test_a_task_that_begins_and_ends_between_two_refreshes_is_seen(
-    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
-    stand_in.put(_task(5))
-    stand_in.end(msgspec.structs.replace(_task(5), state=TaskState.CANCELLED, phase=Phase.ENDED))
+    mock_session.put(_task(5))
+    mock_session.end(msgspec.structs.replace(_task(5), state=TaskState.CANCELLED, phase=Phase.ENDED))
     _catch_up(office_bridge, office_facts)
     assert model.rowCount() == 1
     assert _row(model, 0)[2] == "Canceled"
 
 
 def test_operation_is_shown_in_progress_and_with_how_it_ended(
-    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
-    stand_in.put(_task(1))
+    mock_session.put(_task(1))
     _catch_up(office_bridge, office_facts)
-    name = stand_in.cluster.nodes[NodeId(0)].name
+    name = mock_session.cluster.nodes[NodeId(0)].name
     drain = Operation(TaskId(2), "drain-node", name, asked_ns=0, node=NodeId(0))
-    stand_in.time_ns = nanoseconds(12)
-    stand_in.put(Operations().begun(drain))
+    mock_session.time_ns = nanoseconds(12)
+    mock_session.put(Operations().begun(drain))
     _catch_up(office_bridge, office_facts)
     assert (model.rowCount(), model.under_way) == (2, 2)
     assert _row(model, 0) == [name, "Drain", "In progress", "", "00:12", "", "In progress", "", ""]
     why = f"WEB1 can't leave {name} because it is paused."
     ended = msgspec.structs.replace(drain, state=TaskState.FAILED, ended_ns=nanoseconds(20), message=why)
-    stand_in.put(Operations(ended=(ended,)))
+    mock_session.put(Operations(ended=(ended,)))
     _catch_up(office_bridge, office_facts)
     assert (model.rowCount(), model.under_way) == (2, 1)
     assert _row(model, 1) == [name, "Drain", why, "", "00:20", "", "Failed", "", why], "below what is under way"
@@ -167,13 +167,13 @@ def test_operation_is_shown_in_progress_and_with_how_it_ended(
 
 
 def test_an_operation_that_is_the_only_task_is_followed_to_its_end(
-    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
     drain = Operation(TaskId(2), "drain-node", "HV01", asked_ns=0, node=NodeId(0))
-    stand_in.put(Operations().begun(drain))
+    mock_session.put(Operations().begun(drain))
     _catch_up(office_bridge, office_facts)
     assert model.under_way == 1
-    stand_in.put(Operations(ended=(msgspec.structs.replace(drain, state=TaskState.SUCCEEDED, ended_ns=1),)))
+    mock_session.put(Operations(ended=(msgspec.structs.replace(drain, state=TaskState.SUCCEEDED, ended_ns=1),)))
     _catch_up(office_bridge, office_facts)
     assert _row(model, 0)[2] == "Succeeded"
 
@@ -186,13 +186,13 @@ def test_every_followed_request_has_a_caption() -> None:
 
 
 def test_task_is_canceled_from_its_row(
-    qtbot: QtBot, model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    qtbot: QtBot, model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
     view = TaskView(model)
     qtbot.addWidget(view)
     view.resize(1200, 200)
     view.show()
-    stand_in.put(_task(1))
+    mock_session.put(_task(1))
     _catch_up(office_bridge, office_facts)
     place = view.visualRect(model.index(0, 3)).center()
     with qtbot.waitSignal(view.cancel_wanted) as told:
@@ -201,7 +201,7 @@ def test_task_is_canceled_from_its_row(
     assert told.args[0].task == TaskId(1)
 
 
-def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, mock_session: MockSession) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
     QAbstractItemModelTester(pane.model, QAbstractItemModelTester.FailureReportingMode.Fatal, pane.model)
@@ -209,7 +209,7 @@ def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, sta
         Event(number, nanoseconds(number), level, "test", f"{level.name.lower()} of WEB{number}", vm=VmId(number))
         for number, level in enumerate((Level.INFORMATION, Level.WARNING, Level.ERROR, Level.INFORMATION))
     )
-    stand_in.say(events=events)
+    mock_session.say(events=events)
     office_bridge.tick()
     assert pane.model.rowCount() == 4
     pane.model.narrow(Level.WARNING, "")
@@ -218,12 +218,14 @@ def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, sta
     assert [event.serial for event in pane.model.rows] == [3]
     pane.view.selectAll()
     pane.view.copy()
-    assert QApplication.clipboard().text() == f"00:00:03.0\tinformation of WEB3\t{stand_in.cluster.vms[VmId(3)].name}"
+    assert (
+        QApplication.clipboard().text() == f"00:00:03.0\tinformation of WEB3\t{mock_session.cluster.vms[VmId(3)].name}"
+    )
 
 
-def _sample_events(office_bridge: Bridge, stand_in: StandInSession) -> None:
+def _sample_events(office_bridge: Bridge, mock_session: MockSession) -> None:
     """Two nodes are removed, a VM fails, and a node is paused."""
-    stand_in.say(
+    mock_session.say(
         events=(
             Event(0, nanoseconds(1), Level.ERROR, "node-removed", "Cluster node 'HV01' was removed", node=NodeId(0)),
             Event(1, nanoseconds(2), Level.ERROR, "vm-lost", "=SUM(A1) was lost with HV01", vm=VmId(3), node=NodeId(0)),
@@ -235,11 +237,11 @@ def _sample_events(office_bridge: Bridge, stand_in: StandInSession) -> None:
 
 
 def test_events_are_filtered_by_id_and_by_selection(
-    qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
-    _sample_events(office_bridge, stand_in)
+    _sample_events(office_bridge, mock_session)
     search, chosen = pane.findChild(QLineEdit, "events filter"), pane.findChild(QToolButton, "event chosen")
     assert search is not None
     assert chosen is not None
@@ -271,11 +273,11 @@ def test_event_is_about_the_objects_in_its_details_whatever_its_message_names() 
 
 
 def test_exported_events_contain_no_formulas(
-    qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession, tmp_path: Path
+    qtbot: QtBot, office_bridge: Bridge, mock_session: MockSession, tmp_path: Path
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
-    _sample_events(office_bridge, stand_in)
+    _sample_events(office_bridge, mock_session)
     with qtbot.waitSignal(pane.message_wanted) as said:
         pane.export_to(str(tmp_path / "night.csv"))
     assert said.args == [f"The file was saved as {tmp_path / 'night.csv'}.", Ink.ACCENT]
@@ -311,21 +313,21 @@ def test_old_events_make_room(office_bridge: Bridge, monkeypatch: pytest.MonkeyP
     assert model.rows[0].serial == 299
 
 
-def _add_events(bridge: Bridge, stand_in: StandInSession, *serials: int) -> None:
-    stand_in.say(events=tuple(Event(n, nanoseconds(n), Level.INFORMATION, "test", f"event {n}") for n in serials))
+def _add_events(bridge: Bridge, mock_session: MockSession, *serials: int) -> None:
+    mock_session.say(events=tuple(Event(n, nanoseconds(n), Level.INFORMATION, "test", f"event {n}") for n in serials))
     bridge.tick()
 
 
 def test_new_events_wait_while_the_mouse_is_over_the_list(
-    qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
     pane.show()
-    _add_events(office_bridge, stand_in, 1, 2)
+    _add_events(office_bridge, mock_session, 1, 2)
     assert [event.serial for event in pane.model.rows] == [2, 1]
     QApplication.sendEvent(pane.view.viewport(), QEvent(QEvent.Type.Enter))
-    _add_events(office_bridge, stand_in, 3, 4, 5)
+    _add_events(office_bridge, mock_session, 3, 4, 5)
     assert [event.serial for event in pane.model.rows] == [2, 1]
     assert (pane.tools.news.text(), pane.tools.news.isVisible()) == ("3 new", True)
     pane.tools.search.setText("event")
@@ -337,15 +339,15 @@ def test_new_events_wait_while_the_mouse_is_over_the_list(
 
 
 def test_new_events_are_counted_while_reading_older_ones(
-    qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
     pane.resize(800, 200)
     pane.show()
-    _add_events(office_bridge, stand_in, *range(100))
+    _add_events(office_bridge, mock_session, *range(100))
     pane.view.scrollToBottom()
-    _add_events(office_bridge, stand_in, 100)
+    _add_events(office_bridge, mock_session, 100)
     assert pane.model.rows[0].serial == 99
     pane.tools.news.click()
     assert pane.model.rows[0].serial == 100
@@ -353,11 +355,11 @@ def test_new_events_are_counted_while_reading_older_ones(
 
 
 def test_events_are_found_by_what_their_explanation_says(
-    qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession
+    qtbot: QtBot, office_bridge: Bridge, mock_session: MockSession
 ) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
-    _sample_events(office_bridge, stand_in)
+    _sample_events(office_bridge, mock_session)
     assert "lost communication" in help_for("node-removed").cause
     pane.tools.search.setText("Lost communication")
     assert [event.serial for event in pane.model.rows] == [2, 0]
@@ -373,16 +375,16 @@ def test_explanation_search_uses_the_platform_terminology() -> None:
 
 
 def test_tasks_keep_their_places_under_the_mouse(
-    qtbot: QtBot, model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+    qtbot: QtBot, model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, mock_session: MockSession
 ) -> None:
     view = TaskView(model)
     qtbot.addWidget(view)
     view.show()
-    stand_in.put(_task(1), _task(2))
+    mock_session.put(_task(1), _task(2))
     _catch_up(office_bridge, office_facts)
     QApplication.sendEvent(view.viewport(), QEvent(QEvent.Type.Enter))
-    stand_in.end(msgspec.structs.replace(_task(2), state=TaskState.SUCCEEDED, phase=Phase.ENDED, ended_ns=1))
-    stand_in.put(_task(3))
+    mock_session.end(msgspec.structs.replace(_task(2), state=TaskState.SUCCEEDED, phase=Phase.ENDED, ended_ns=1))
+    mock_session.put(_task(3))
     _catch_up(office_bridge, office_facts)
     assert [(ref.task, _row(model, row)[2]) for row, ref in enumerate(model.rows)] == [
         (2, "Succeeded"),

@@ -1,4 +1,4 @@
-"""Converts a lab's cluster to the state of the stand-in cluster (stand_in_cluster.ps1), and compares two states.
+"""Converts a lab's cluster to the state of the mock cluster (mock_cluster.ps1), and compares two states.
 
 Capitalized keys are properties of the real cmdlets' objects. None of the code that generates PowerShell is used.
 """
@@ -47,7 +47,7 @@ _SERVICES = {
     IntegrationService.HEARTBEAT: ("84EAAE65-2F2E-45F5-9BB5-0E857DC8EB47", "Takt"),
     IntegrationService.BACKUP: ("5CED1297-4598-4915-A5FC-AD21BB4D02A4", "VSS"),
 }
-"""The stand-in's Windows is German."""
+"""The mock's Windows is German."""
 _DEVICES = dict(zip(StartDevice, ("CD", "IDE", "LegacyNetworkAdapter", "Floppy"), strict=True))
 _NEW_DVD_SLOTS: dict[int, tuple[Slot, ...]] = {1: ((Controller.IDE, 1, 0),), 2: ()}
 _WORDS = {"start if running": "StartIfRunning", "tcp/ip": "TCPIP", "tcp-ip": "TCPIP", "smb": "SMB"}
@@ -315,7 +315,7 @@ def _replication_mode(vm: VirtualMachine) -> str:
 
 
 def _disk_files(cluster: Cluster) -> list[VirtualDisk]:
-    """Return the disk files without those of checkpoints, which the stand-ins name by themselves."""
+    """Return the disk files without those of checkpoints, which the mocks name by themselves."""
     disks = [detached.disk for detached in cluster.detached_disks.values()]
     for vm in cluster.vms.values():
         disks += [replace(_base(vm, disk), size_bytes=disk.size_bytes) for disk in vm.disks]
@@ -352,7 +352,7 @@ def _held(one: VirtualMachine | Snapshot, claims: Any, notes: str) -> State:
 
 
 def vm_state(cluster: Cluster, vm: VirtualMachine) -> State:
-    """A VM of the stand-in cluster, or in one of its exports."""
+    """A VM of the mock cluster, or in one of its exports."""
     pause = vm.storage_pause_seconds
     drives = [(_slot(disk), _base(vm, disk).path) for disk in vm.disks]
     return {
@@ -449,11 +449,11 @@ _IN_ANY_ORDER = {"Groups", "GroupNames", "ProviderNames", "possible", "AntiAffin
 
 
 _ONLY_READ = ("FriendlyVolumeName", "FreeSpace")
-"""Checks read them, but the stand-ins don't keep them up to date."""
+"""Checks read them, but the mocks don't keep them up to date."""
 
 
 def differences(real: State, lab: State) -> dict[str, tuple[Any, Any]]:
-    """Return the differences between the stand-in and a lab, by their path, such as `vms/SQL01/memory/Startup`."""
+    """Return the differences between the mock and a lab, by their path, such as `vms/SQL01/memory/Startup`."""
     one, other = _flat(real), _flat(lab)
     found = {key: (one.get(key), other.get(key)) for key in sorted({*one, *other}) if one.get(key) != other.get(key)}
     return found | ({"harm": (real["harm"], [])} if real["harm"] else {})

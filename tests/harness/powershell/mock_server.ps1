@@ -1,8 +1,8 @@
-# Serves the tests: a question and its answer are each one line of JSON. The stand-ins are a module, as Windows' commands
+# Serves the tests: a question and its answer are each one line of JSON. The mocks are a module, as Windows' commands
 # are, so they see neither the variables nor the preferences of a script, unless those are global.
 $ErrorActionPreference = 'Stop'
-. "$PSScriptRoot/stand_in_json.ps1"
-$StandIns = New-Module -Name StandIns -ArgumentList "$PSScriptRoot/stand_in_cluster.ps1" -ScriptBlock { . $args[0]; Export-ModuleMember }
+. "$PSScriptRoot/mock_json.ps1"
+$Mocks = New-Module -Name Mocks -ArgumentList "$PSScriptRoot/mock_cluster.ps1" -ScriptBlock { . $args[0]; Export-ModuleMember }
 
 function Reset-Run {
     $global:Log, $global:Said = [Collections.Generic.List[string]]::new(), [Collections.Generic.List[string]]::new()
@@ -11,7 +11,7 @@ function Reset-Run {
 }
 
 $Reader = [powershell]::Create()
-$null = $Reader.AddScript(". '$PSScriptRoot/stand_in_readings.ps1'").AddStatement()
+$null = $Reader.AddScript(". '$PSScriptRoot/mock_readings.ps1'").AddStatement()
 
 function Invoke-Collector([string] $Collector, [string] $OutFile) {
     $Reader.Runspace.SessionStateProxy.SetVariable('Real', $Real)
@@ -25,13 +25,13 @@ function Invoke-Collector([string] $Collector, [string] $OutFile) {
 
 function Get-Globals { Microsoft.PowerShell.Management\Get-Item Variable:*, Function:* | ForEach-Object { $_.PSPath } }
 
-. "$PSScriptRoot/stand_in_console.ps1"
+. "$PSScriptRoot/mock_console.ps1"
 
 while ($received = [Console]::In.ReadLine()) {
     $question = Read-Json $received
     try {
         if ($question.pasted) { $response = @{ value = @(Invoke-Paste $question.pasted $question.given) } }
-        elseif (-not $question.script) { $response = @{ value = . $StandIns ([scriptblock]::Create($question.text)) } }
+        elseif (-not $question.script) { $response = @{ value = . $Mocks ([scriptblock]::Create($question.text)) } }
         else {
             Reset-Run
             $given, $response, $globalsBefore = $question.given, $null, $null

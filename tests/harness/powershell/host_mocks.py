@@ -1,4 +1,4 @@
-"""Lets PowerShell play one host without a cluster, WinRM or the cluster module: see stand_in_host.ps1."""
+"""Lets PowerShell play one host without a cluster, WinRM or the cluster module: see mock_host.ps1."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from typing import Any
 from collector_runs import module
 from powershell_program import quotable
 
-HOST_STAND_INS = quotable(Path(__file__).with_name("stand_in_host.ps1"))
+HOST_MOCKS = quotable(Path(__file__).with_name("mock_host.ps1"))
 """A script's session must dot-source it, and have the folder of `host_modules` as its PSModulePath."""
 
 
 def host_modules(folder: Path) -> str:
     """Write the module Hyper-V into a folder, and return the search path for modules."""
-    module(folder / "modules" / "Hyper-V", "Get-V*", stand_ins=HOST_STAND_INS)
+    module(folder / "modules" / "Hyper-V", "Get-V*", mocks=HOST_MOCKS)
     return str(folder / "modules")
 
 
 def host_variables(folder: Path, inventory: dict[str, Any], condition: str = "", at: str = "") -> dict[str, str]:
-    """Return the environment in which the stand-ins play a host. `at` is the script's computer, if it's another."""
+    """Return the environment in which the mocks play a host. `at` is the script's computer, if it's another."""
     folder.mkdir(exist_ok=True)
     (folder / "state.json").write_text(json.dumps(inventory), encoding="utf-8")
     (folder / "calls.txt").touch()

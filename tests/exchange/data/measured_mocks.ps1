@@ -1,9 +1,9 @@
-# Stand-ins for a healthy cluster whose load is known: PLANT, three nodes of 2019 with 16 logical processors and 128 GB
+# Mocks for a healthy cluster whose load is known: PLANT, three nodes of 2019 with 16 logical processors and 128 GB
 # each, with Storage Spaces Direct. They replace some of those for OFFICE. $env:PLANT_FAULTS lists what fails, separated
 # by semicolons, each as "<node or *>/<class, series, events, remoting or history>", with "!" at its end if it hangs.
 # The file $env:PLANT_HANGS is written when that begins.
 
-. (Join-Path $PSScriptRoot 'cluster_stand_ins.ps1')
+. (Join-Path $PSScriptRoot 'cluster_mocks.ps1')
 $OfficeWmi = ${function:Get-WmiObject}
 
 function Test-Fault([string] $Node, [string] $What) {

@@ -1,14 +1,14 @@
-# Stands in for every cmdlet with which Watch-HvguiCluster.ps1 could reach another computer.
+# Mocks every cmdlet with which Watch-HvguiCluster.ps1 could reach another computer.
 # The rows of a class on a computer are in the file "<computer> <class>.json" that scripted_cluster.py has written.
 # A query hangs for as long as the file "<computer>.hangs" exists. A row's "Lacks" names a column that its class lacks.
 
-. "$PSScriptRoot/../../../powershell/stand_in_json.ps1"
-. "$PSScriptRoot/../../../powershell/stand_in_events.ps1"
+. "$PSScriptRoot/../../../powershell/mock_json.ps1"
+. "$PSScriptRoot/../../../powershell/mock_events.ps1"
 
 function Read-Rows([string] $Computer, [string] $Class) {
-    $path = "$env:HVGUI_STAND_INS/$Computer $Class.json"
+    $path = "$env:HVGUI_MOCKS/$Computer $Class.json"
     [IO.File]::AppendAllText("$path.asked", '.')
-    while ([IO.File]::Exists("$env:HVGUI_STAND_INS/$Computer.hangs")) {
+    while ([IO.File]::Exists("$env:HVGUI_MOCKS/$Computer.hangs")) {
         [Threading.Thread]::Sleep(20)
     }
     $table = Read-Json ([IO.File]::ReadAllText($path))
@@ -79,7 +79,7 @@ function Read-Logs {
                 elseif ($value.Ms) { Get-Moment $value.Ms }
                 else { $value }
             })
-            New-StandInRecord $entry.RecordId ([datetimeoffset] $entry.TimeCreated).UtcDateTime $entry.ProviderName $entry.Id $values $entry.Version $entry.Level $entry.Message
+            New-MockRecord $entry.RecordId ([datetimeoffset] $entry.TimeCreated).UtcDateTime $entry.ProviderName $entry.Id $values $entry.Version $entry.Level $entry.Message
         }
         $log
     }
@@ -96,7 +96,7 @@ function Get-WinEvent {
         if ($ListLog) { return @{ IsEnabled = -not $log.IsOff } }
         if ($log.Breaks -and $FilterXml) { Write-EndlessErrors $PSCmdlet }
         if ($log.HasNoTexts) { Write-NoText $PSCmdlet }
-        return Select-StandInRecords $log.Records $FilterXml $MaxEvents $Oldest
+        return Select-MockRecords $log.Records $FilterXml $MaxEvents $Oldest
     }
     foreach ($row in (Read-Rows $script:Computer 'Log')) {
         if ($row.Breaks) { Write-EndlessErrors $PSCmdlet }

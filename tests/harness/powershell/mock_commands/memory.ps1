@@ -1,4 +1,4 @@
-# Stand-ins for the memory of VMs. See ../stand_in_cluster.ps1.
+# Mocks for the memory of VMs. See ../mock_cluster.ps1.
 # Quirk: keepsMegabytes = 6144    a running guest gives up static memory only down to this size
 
 $Commands += @{

@@ -1,4 +1,4 @@
-"""Small clusters from a seed, with the ailments that Health can fix, as states of the stand-in cluster."""
+"""Small clusters from a seed, with the ailments that Health can fix, as states of the mock cluster."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage_pool import Drive
 from hvgui.exchange.inventory.reading import read_inventory
-from stand_in_state import State, state_of
+from mock_state import State, state_of
 
 _CPU = Cpu("Intel(R) Xeon(R) Gold 6226R CPU @ 2.90GHz", "GenuineIntel", 16)
 _NAMES = ("DC1", "DC2", "Anna\u2019s [1]", "WEB", "$x; `y", "FILES")
@@ -25,7 +25,7 @@ SHARED_ISO = "\\\\files\\iso\\tools.iso"
 
 
 class AilingCluster(NamedTuple):
-    """The real cluster, and the section `history` of its inventory, which the stand-ins don't have."""
+    """The real cluster, and the section `history` of its inventory, which the mocks don't have."""
 
     state: State
     profile: str

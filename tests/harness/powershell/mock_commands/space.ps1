@@ -1,4 +1,4 @@
-# Stand-ins for the free space of drives and shares. See ../stand_in_cluster.ps1.
+# Mocks for the free space of drives and shares. See ../mock_cluster.ps1.
 # $Real.space has the free bytes of each share, and of each node's volumes by their roots. A root can also be given the
 # root of another volume instead of a number: it's a second mount point of that one.
 

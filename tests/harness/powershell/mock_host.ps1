@@ -1,4 +1,4 @@
-# Stand-ins for one host without a cluster, which answer from the inventory in the file $env:HOST_INVENTORY.
+# Mocks for one host without a cluster, which answer from the inventory in the file $env:HOST_INVENTORY.
 # The script runs on that host if $env:COMPUTERNAME is its name. There is no FailoverClusters module, and WinRM only
 # answers another computer. Each query is appended to the file $env:HOST_CALLS as "protocol name subject".
 #

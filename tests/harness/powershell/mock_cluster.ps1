@@ -1,6 +1,6 @@
-# A cluster behind the stand-ins for Hyper-V, FailoverClusters and Windows. It keeps state, as stand_in_state.py
+# A cluster behind the mocks for Hyper-V, FailoverClusters and Windows. It keeps state, as mock_state.py
 # describes it, refuses what a real one refuses, and never touches this machine, its files or its clock.
-# The functions with the real parameters are made by powershell_stand_ins.py, and all end in Invoke-StandIn.
+# The functions with the real parameters are made by mock_cluster.py, and all end in Invoke-Mock.
 #
 # $Real.quirks adds failures and oddities:
 #   fails = 'Restart-Computer'   this command throws
@@ -347,7 +347,7 @@ function Get-RoleNames($Names) {
     foreach ($name in $Names) { if (@(Get-Groups).Name -notcontains $name) { throw "There is no role $name." } else { $name } }
 }
 
-function Invoke-StandIn([string] $Command, $b) {
+function Invoke-Mock([string] $Command, $b) {
     $isChange = $Command -notmatch '^(Get|Test|Read|Write)-|-(Sleep|Module|Command|Content)$' -and "$($b.LiteralPath)" -notlike '*.progress'
     $isCut = $null -ne $Real.quirks.cutAt -and $Command -notmatch '^Write-|-(Date|Sleep|Module)$'
     if ($isCut -and $global:Log.Count -ge $Real.quirks.cutAt) { throw 'The RPC server is unavailable.' }
@@ -359,7 +359,7 @@ function Invoke-StandIn([string] $Command, $b) {
     # Windows writes these as functions, which may do nothing under -WhatIf, and ask under -Confirm.
     if ($global:WhatIfPreference -and $Command -match '^Get-(Health|Storage|Virtual|Physical|Cau)') { return }
     if ($isChange -and "$global:ConfirmPreference" -eq 'Low') { $Real.harm += "$Command asked for confirmation." }
-    if (-not $Commands[$Command]) { throw "The stand-in cluster has no $Command yet. Add it to stand_in_cluster.ps1." }
+    if (-not $Commands[$Command]) { throw "The mock cluster has no $Command yet. Add it to mock_cluster.ps1." }
     if ($isChange -and @($b.VM).Count -gt 1) { $Real.harm += "$Command was sent to several VMs." }
     $vm = if ($b.VM) { Get-Machine @($b.VM)[0] }
     & $Commands[$Command]
@@ -874,4 +874,4 @@ $Commands = @{
 }
 
 # Each of these files adds the commands of one subject. A command gets its parameters in $b, and its VM in $vm.
-foreach ($subject in [IO.Directory]::GetFiles("$PSScriptRoot/stand_in_commands", '*.ps1')) { . $subject }
+foreach ($subject in [IO.Directory]::GetFiles("$PSScriptRoot/mock_commands", '*.ps1')) { . $subject }

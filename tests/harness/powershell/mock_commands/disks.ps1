@@ -1,4 +1,4 @@
-# Stand-ins for disk files, drives and controllers. See ../stand_in_cluster.ps1.
+# Mocks for disk files, drives and controllers. See ../mock_cluster.ps1.
 
 function Get-Slot($Bound) { "$($Bound.ControllerType) $($Bound.ControllerNumber):$($Bound.ControllerLocation)" }
 

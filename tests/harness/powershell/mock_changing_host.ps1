@@ -1,8 +1,8 @@
-# The host of stand_in_host.ps1, with CIM and with the commands that change it. These rewrite its inventory, which
+# The host of mock_host.ps1, with CIM and with the commands that change it. These rewrite its inventory, which
 # also has `files` and `planned` VMs here. Each change is noted as "Change command target".
 # The command in $env:HOST_FAILS fails, and that in $env:HOST_IGNORES does nothing.
 
-. "$PSScriptRoot/stand_in_host.ps1"
+. "$PSScriptRoot/mock_host.ps1"
 
 function Edit-Host([string] $Command, [string] $Target, [scriptblock] $Change) {
     [IO.File]::AppendAllText($env:HOST_CALLS, "Change $Command $Target`n")

@@ -1,6 +1,6 @@
-"""A real PowerShell with stand-ins for the Hyper-V and FailoverClusters modules, which have the real parameters.
+"""A real PowerShell with mocks for the Hyper-V and FailoverClusters modules, which have the real parameters.
 
-They never touch this machine: everything that could change it (Remove-Item, Restart-Computer, ...) is a stand-in as
+They never touch this machine: everything that could change it (Remove-Item, Restart-Computer, ...) is a mock as
 well. One PowerShell runs many scripts, because it takes a second to start.
 """
 
@@ -20,8 +20,8 @@ from powershell_program import COMMAND, POWERSHELL, isolated, quotable
 from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
 
 PWSH = POWERSHELL
-_CLUSTER = quotable(Path(__file__).with_name("stand_in_cluster.ps1"))
-_SERVER = _CLUSTER.with_name("stand_in_server.ps1")
+_CLUSTER = quotable(Path(__file__).with_name("mock_cluster.ps1"))
+_SERVER = _CLUSTER.with_name("mock_server.ps1")
 _QUIET = {"POWERSHELL_TELEMETRY_OPTOUT": "1", "POWERSHELL_UPDATECHECK": "Off", "NO_COLOR": "1"}
 # These cost more than they gain here.
 _QUIET |= {"DOTNET_TieredPGO": "0", "DOTNET_gcConcurrent": "0", "DOTNET_EnableWriteXorExecute": "0"}
@@ -45,7 +45,7 @@ _CLASSES = {
     "VMGpuPartitionAdapter",
     "VMIntegrationComponent",
 }
-"""Those that stand_in_cluster.ps1 defines."""
+"""Those that mock_cluster.ps1 defines."""
 _SAFE = {"ForEach-Object", "New-Object", "Out-Null", "Out-Host", "Select-Object", "Sort-Object", "Where-Object"}
 _SAFE |= {"Write-Warning", "Get-Location", "Join-Path", "Measure-Object", "Get-Command", "Set-Alias", "Set-StrictMode"}
 """Cmdlets that only process objects. The real ones are used."""
@@ -72,8 +72,8 @@ class Pasted(NamedTuple):
     """The variables, functions and preferences that the session has kept."""
 
 
-class StandInCluster:
-    """A PowerShell process with the stand-in cluster. By default, it imitates Windows PowerShell 5.1."""
+class MockCluster:
+    """A PowerShell process with the mock cluster. By default, it imitates Windows PowerShell 5.1."""
 
     def __init__(self, folder: Path) -> None:
         self._script = folder / "night.ps1"
@@ -103,7 +103,7 @@ class StandInCluster:
         return answer["value"]
 
     def begin(self, state: dict[str, Any], script: str, profile: str, *, verbatim: bool = False, **quirks: Any) -> None:
-        """Set up a cluster and the script for it. stand_in_cluster.ps1 lists the quirks.
+        """Set up a cluster and the script for it. mock_cluster.ps1 lists the quirks.
 
         Compiling the functions that every runbook ends with is most of a run. So runbooks that have the same ones
         share them, unless `verbatim` is set.
@@ -112,7 +112,7 @@ class StandInCluster:
         gone = sorted(self._defined) if profile != self._profile else []
         self._defined.difference_update(gone)
         self._profile = profile
-        functions = _stand_ins(script, profile, self._defined)
+        functions = _mocks(script, profile, self._defined)
         self._defined.update(functions)
         self.do(
             "\n".join(
@@ -143,7 +143,7 @@ class StandInCluster:
         return Run(ended["code"], "\n".join(ended["said"]), ended["commands"])
 
     def paste(self, text: str, failing_guards: Sequence[int] = (0,)) -> list[Pasted]:
-        """Paste a text line by line, once for each number of a guard that fails. See stand_in_console.ps1."""
+        """Paste a text line by line, once for each number of a guard that fails. See mock_console.ps1."""
         return [Pasted(**run) for run in self._ask(pasted=text, given=list(failing_guards))]
 
     def collect(self, collector: Path, path: Path) -> dict[str, Any]:
@@ -162,7 +162,7 @@ def run_with_file(
     folder: Path, state: dict[str, Any], script: str, profile: str, *arguments: str
 ) -> subprocess.CompletedProcess[str]:
     """Start a script with `-File` in a new process."""
-    variables = os.environ | isolated(stand_in_module(folder, state, script, profile))
+    variables = os.environ | isolated(mock_module(folder, state, script, profile))
     (folder / "night.ps1").write_text(as_if_windows_powershell(script), "utf-8-sig")
     command = [*COMMAND, "-File", "night.ps1", *arguments]
     return subprocess.run(
@@ -175,16 +175,16 @@ def as_if_windows_powershell(script: str) -> str:
     return script.replace("PSVersion.Major -ge 6", "PSVersion.Major -ge 99")
 
 
-def stand_in_module(folder: Path, state: dict[str, Any], script: str, profile: str) -> dict[str, str]:
-    """Write the stand-ins as a module. Return the variables with which the script's own `Import-Module` loads it."""
+def mock_module(folder: Path, state: dict[str, Any], script: str, profile: str) -> dict[str, str]:
+    """Write the mocks as a module. Return the variables with which the script's own `Import-Module` loads it."""
     given, module = folder / "state.json", folder / "FailoverClusters" / "FailoverClusters.psm1"
     given.write_text(json.dumps(state), encoding="utf-8")
     lines = (
         f". '{_CLUSTER}'",
-        f". '{_CLUSTER.with_name('stand_in_json.ps1')}'",
+        f". '{_CLUSTER.with_name('mock_json.ps1')}'",
         f"$global:Real = Read-Json ([IO.File]::ReadAllText('{given}'))",
         "$global:Log, $global:RunsOn = [Collections.Generic.List[string]]::new(), $Real.runsOn",
-        *_stand_ins(script, profile, {"Write-Host"}).values(),
+        *_mocks(script, profile, {"Write-Host"}).values(),
         "Export-ModuleMember",
     )
     module.parent.mkdir()
@@ -192,21 +192,21 @@ def stand_in_module(folder: Path, state: dict[str, Any], script: str, profile: s
     return _QUIET | {"PSModulePath": str(folder)}
 
 
-def _stand_ins(script: str, profile: str, without: set[str]) -> dict[str, str]:
+def _mocks(script: str, profile: str, without: set[str]) -> dict[str, str]:
     """The functions that a script needs, by their names."""
     used = {*re.findall(r"[A-Z][a-z]+-[A-Z]\w+", script), *WINDOWS} - _SAFE - without
-    return {name: text + _alias(name) for name in sorted(used) if (text := _stand_in(name, profile))}
+    return {name: text + _alias(name) for name in sorted(used) if (text := _mock(name, profile))}
 
 
 def _alias(name: str) -> str:
-    """The line that leads a name with its module to the stand-in, even where the real module is installed."""
+    """The line that leads a name with its module to the mock, even where the real module is installed."""
     if qualified_name(name) == name:
         return ""
     return f"\nSet-Alias -Scope Global '{qualified_name(name)}' {name} -WhatIf:$false -Confirm:$false"
 
 
-def _stand_in(name: str, profile: str) -> str:
-    """The function that stands in for a cmdlet; empty: the platform has no such cmdlet."""
+def _mock(name: str, profile: str) -> str:
+    """The function that mocks a cmdlet; empty: the platform has no such cmdlet."""
     if name in WINDOWS:
         more = WINDOWS_SINCE_2012.get(name, "") if PROFILES[profile].features.drain else ""
         return _plain_function(name, f"{WINDOWS[name]} {more}".split())
@@ -254,4 +254,4 @@ def _plain_function(name: str, parameters: list[str]) -> str:
 
 
 def _body(name: str) -> str:
-    return f"process {{ Invoke-StandIn '{name}' $PSBoundParameters }}"
+    return f"process {{ Invoke-Mock '{name}' $PSBoundParameters }}"

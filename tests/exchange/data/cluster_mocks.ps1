@@ -1,4 +1,4 @@
-# Stand-ins for the FailoverClusters and Hyper-V modules and for WMI: what the collector asks, answered as a small cluster
+# Mocks for the FailoverClusters and Hyper-V modules and for WMI: what the collector asks, answered as a small cluster
 # would. HV1 runs Windows Server 2019; HV2 runs 2008 R2, which only WMI tells of; HV3 is down; HV4 lets nobody in.
 # With $env:OFFICE_NEGLECTED, HV1 has many dormant conditions.
 
@@ -227,16 +227,16 @@ function Invoke-Command($ComputerName, $ScriptBlock, $ArgumentList) {
 function Write-NoEvents($Cmdlet) {
     $Cmdlet.ThrowTerminatingError([System.Management.Automation.ErrorRecord]::new([exception] 'Es wurden keine Ereignisse gefunden.', 'NoMatchingEventsFound', 'ObjectNotFound', $null))
 }
-. (Join-Path $PSScriptRoot '../../harness/powershell/stand_in_events.ps1')
+. (Join-Path $PSScriptRoot '../../harness/powershell/mock_events.ps1')
 function Get-WinEvent {
     [CmdletBinding()] param($ListLog, $LogName, $FilterXPath, $FilterXml, $MaxEvents, [switch] $Oldest)
     if ($ListLog) { return @{ IsEnabled = $true } }
     if (-not $FilterXPath) {
         $records = if ($env:OFFICE_NEGLECTED -and $NodeHere -eq 'HV1' -and ($FilterXml -or $LogName -eq 'System')) {
-            New-StandInRecord 1 ([datetime]::UtcNow.AddDays(-9)) 'Microsoft-Windows-FailoverClustering' 1135 'HV2'
-            New-StandInRecord 2 ([datetime]::UtcNow.AddDays(-1)) 'Microsoft-Windows-FailoverClustering' 1135 'HV3' 0 1 'HV3 was removed.'
+            New-MockRecord 1 ([datetime]::UtcNow.AddDays(-9)) 'Microsoft-Windows-FailoverClustering' 1135 'HV2'
+            New-MockRecord 2 ([datetime]::UtcNow.AddDays(-1)) 'Microsoft-Windows-FailoverClustering' 1135 'HV3' 0 1 'HV3 was removed.'
         }
-        $records = Select-StandInRecords $records $FilterXml $MaxEvents $Oldest
+        $records = Select-MockRecords $records $FilterXml $MaxEvents $Oldest
         if ($env:OFFICE_TEXTLESS) { Write-NoText $PSCmdlet }
         return $records
     }
@@ -278,7 +278,7 @@ function Get-OldVm {
 }
 
 # A name, the last digit of its GUID, its file system, and its size and free space in GB. E: is a cluster disk on HV2.
-function Get-StandInVolumes([string] $Node, [bool] $IsNeglected) {
+function Get-MockVolumes([string] $Node, [bool] $IsNeglected) {
     $rows = @(('C:\', 1, 'NTFS', 120, $(if ($IsNeglected) { 2 } else { 80 })), ('\\?\Volume{aaaaaaaa-0000-4000-8000-000000000002}\', 2, 'FAT32', 1, 1))
     if ($Node -eq 'HV1') { $rows += ('E:\', 3, 'ReFS', 900, 500), ('C:\Mounts\Fast\', 4, 'ReFS', 400, 300), ('C:\ClusterStorage\Volume1\', 5, 'CSVFS', 1024, 512) }
     if ($Node -eq 'HV2') { $rows += ('E:\', 6, 'NTFS', 10, 9), ('Q:\', 7, 'NTFS', 1, 1) }
@@ -287,8 +287,8 @@ function Get-StandInVolumes([string] $Node, [bool] $IsNeglected) {
     }
 }
 
-. (Join-Path $PSScriptRoot '../../harness/powershell/stand_in_shares.ps1')
-function Get-StandInShare([string] $Share) {
+. (Join-Path $PSScriptRoot '../../harness/powershell/mock_shares.ps1')
+function Get-MockShare([string] $Share) {
     if ($Share -like '\\secret\*') { throw (New-Object System.UnauthorizedAccessException 'Zugriff verweigert') }
     New-Answer @{ TotalSize = [double] 4TB; AvailableSpace = [double] 1TB; FreeSpace = [double] 3TB; FileSystem = 'NTFS' }
 }
@@ -312,7 +312,7 @@ function Get-WmiObject {
         }
         'Win32_Service' { 'ClusSvc', 'vmms', 'MSiSCSI' | ForEach-Object { New-Answer @{ Name = $_; Started = $true; StartMode = $(if ($isNeglected -and $_ -eq 'MSiSCSI') { 'Manual' } else { 'Auto' }) } } }
         'Win32_LogicalDisk' { New-Answer @{ FreeSpace = $(if ($isNeglected) { 2GB } else { 80GB }) } }
-        'Win32_Volume' { Get-StandInVolumes $ComputerName $isNeglected }
+        'Win32_Volume' { Get-MockVolumes $ComputerName $isNeglected }
         'MSFT_Volume' {
             New-Answer @{ Path = '\\?\Volume{aaaaaaaa-0000-4000-8000-000000000001}\'; FileSystem = 'NTFS'; FileSystemType = [uint16] 14 }
             New-Answer @{ Path = '\\?\Volume{AAAAAAAA-2222-3333-4444-555555555555}\'; FileSystem = 'CSVFS'; FileSystemType = [uint16] 32769 }

@@ -1,6 +1,6 @@
 # Answers Get-WinEvent from a list of records, the oldest first. A structured query is evaluated as XPath.
 
-function New-StandInRecord([long] $RecordId, [datetime] $Utc, [string] $Provider, [int] $Id, $Values, [byte] $Version, [byte] $Level, $Message) {
+function New-MockRecord([long] $RecordId, [datetime] $Utc, [string] $Provider, [int] $Id, $Values, [byte] $Version, [byte] $Level, $Message) {
     $properties = @(foreach ($value in $Values) { @{ Value = $value } })
     @{ RecordId = $RecordId; TimeCreated = $Utc.ToLocalTime(); ProviderName = $Provider; Id = $Id; Version = $Version; Level = $Level; Properties = $properties; Message = $Message }
 }
@@ -16,7 +16,7 @@ function Write-EndlessErrors($Cmdlet) {
     # Whoever gets here hasn't stopped it. The log then looks sound, so that the test fails.
 }
 
-function Select-StandInRecords($Records, [xml] $FilterXml, [long] $MaxEvents, [bool] $Oldest) {
+function Select-MockRecords($Records, [xml] $FilterXml, [long] $MaxEvents, [bool] $Oldest) {
     $chosen = @($Records | Where-Object { $_ })
     if ($FilterXml) {
         $lines = for ($row = 0; $row -lt $chosen.Count; $row++) {

@@ -1,5 +1,5 @@
-# What the collector asks of Windows, answered from the state of the stand-in cluster in $Real. These commands only
-# read. They run in a session of their own, because the collector needs objects where stand_in_cluster.ps1 has tables.
+# What the collector asks of Windows, answered from the state of the mock cluster in $Real. These commands only
+# read. They run in a session of their own, because the collector needs objects where mock_cluster.ps1 has tables.
 
 # Looking for the commands that are missing here would take most of the time.
 Import-Module Microsoft.PowerShell.Management, Microsoft.PowerShell.Utility
@@ -106,8 +106,8 @@ function Get-VirtualDisk {
 # ----- The nodes
 
 function Invoke-Command($ArgumentList) { foreach ($path in $ArgumentList.Paths) { $true } }  # every ISO file exists
-. (Join-Path $PSScriptRoot 'stand_in_shares.ps1')
-function Get-StandInShare([string] $Share) { throw "$Share has no stand-in." }
+. (Join-Path $PSScriptRoot 'mock_shares.ps1')
+function Get-MockShare([string] $Share) { throw "$Share has no mock." }
 function Get-VMMigrationNetwork { }
 function Get-VMHostNumaNode($ComputerName) { foreach ($numaNode in $Real.nodes[$ComputerName].hardware.NumaNodes) { New-Answer $numaNode @{ ProcessorsAvailability = @(100) * $numaNode.LogicalProcessors } } }
 function Get-VMHost($ComputerName) { New-Answer $Real.nodes[$ComputerName].settings @{ MemoryCapacity = $Real.nodes[$ComputerName].memoryBytes } }

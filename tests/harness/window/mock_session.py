@@ -20,13 +20,13 @@ from hvgui.requests.core.request import Request
 NO_CHANGES = Changes()
 
 
-class StandInSession:
+class MockSession:
     """Has the interface of `Session`. It accepts the requests that pass their checks, but doesn't run them."""
 
     def __init__(self, record: ClusterRecord) -> None:
         self.cluster = Cluster(record)
         self.name = record.name
-        self.path = Path("stand-in.hvlab")
+        self.path = Path("mock.hvlab")
         self.is_read_only = False
         self.following, self.measured_work = None, MeasuredWork()
         self.notice = ""

@@ -1,4 +1,4 @@
-# Stand-ins that export and import VMs. See ../stand_in_cluster.ps1.
+# Mocks that export and import VMs. See ../mock_cluster.ps1.
 # $Real.planned has the planned VMs of Compare-VM. The quirk `incompatible` is a finding that nothing mends.
 
 function Get-Incompatibility($Planned) {

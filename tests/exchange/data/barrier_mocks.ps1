@@ -1,6 +1,6 @@
 # OFFICE with two nodes of 2019, behind the barrier that $global:Barrier names. $global:Calls lists each try to get in.
 
-. (Join-Path $PSScriptRoot 'cluster_stand_ins.ps1')
+. (Join-Path $PSScriptRoot 'cluster_mocks.ps1')
 $OfficeWmi, $OfficeVms, $OfficeRemoting = ${function:Get-WmiObject}, ${function:Get-VM}, ${function:Invoke-Command}
 $OfficeSets = ${function:Get-ClusterGroupSet}
 $env:OFFICE_WITHOUT_SHARES = '1'

@@ -1,4 +1,4 @@
-# A console into which text is pasted. stand_in_server.ps1 calls it.
+# A console into which text is pasted. mock_server.ps1 calls it.
 
 function Split-Pasted([string] $Text) {
     # A console reads lines until they are a whole statement, runs that, and goes on with the next line.
@@ -42,13 +42,13 @@ function Invoke-Statements([string[]] $Statements) {
 function Invoke-Paste([string] $Text, [int[]] $FailingGuards) {
     # Pastes a text once for each number, always into the same cluster. With 0, no guard fails.
     $statements = @(Split-Pasted $Text)
-    $start = if ($FailingGuards.Count -gt 1) { & $StandIns { ConvertTo-Table $Real } }
+    $start = if ($FailingGuards.Count -gt 1) { & $Mocks { ConvertTo-Table $Real } }
     $isChanged = $false
     foreach ($number in $FailingGuards) {
-        if ($isChanged) { $global:Real = & $StandIns { ConvertTo-Table $args[0] } $start }
+        if ($isChanged) { $global:Real = & $Mocks { ConvertTo-Table $args[0] } $start }
         Reset-Run
         $global:FailingGuard = $number
-        $global:Operations += 0  # The stand-ins would create it.
+        $global:Operations += 0  # The mocks would create it.
         if (-not $number) { $session = [Collections.Generic.HashSet[string]] [string[]] @(Get-Session) }
         # A console has the usual preference, and so have the modules in it.
         $global:ErrorActionPreference = 'Continue'
