@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import gc
 import os
-import site
 import sys
 from collections.abc import Generator, Iterator
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import platformdirs
@@ -22,12 +20,11 @@ if sys.dont_write_bytecode:
 
 # Otherwise numpy starts a thread for each processor in each of these processes, and they spin while they wait.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
-site.addsitedir(str(Path(__file__).parent / "harness"))
 
 if TYPE_CHECKING:
-    from mock_cluster import MockCluster
+    from tests.harness.powershell.mock_cluster import MockCluster
 
-pytest_plugins = ["strictness", "quick_cases", "skip_reasons"]
+pytest_plugins = ["tests.harness.strictness", "tests.harness.quick_cases", "tests.harness.skip_reasons"]
 ORDER = (
     *("cluster", "requests", "engine", "stories", "guide", "bench", "exchange", "test_house.py", "test_strictness.py"),
     *("real_cluster", "gui", "cli", "simulation", "packaging", "lab"),
@@ -38,7 +35,7 @@ ORDER = (
 @pytest.fixture
 def first_sample(monkeypatch: pytest.MonkeyPatch) -> None:
     """The sample `article-lab`, asked for by its name, is the unchanging lab of `first_lab`."""
-    from first_lab import replace_article_sample  # noqa: PLC0415  brings the whole exchange along
+    from tests.harness.clusters.first_lab import replace_article_sample  # noqa: PLC0415  brings the whole exchange along
 
     replace_article_sample(monkeypatch)
 
@@ -46,8 +43,8 @@ def first_sample(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture(scope="session")
 def real(tmp_path_factory: pytest.TempPathFactory) -> Iterator[MockCluster]:
     """The mock for the real cluster: one PowerShell process for all tests."""
-    from mock_cluster import PWSH, MockCluster  # noqa: PLC0415  few tests need it
-    from powershell_program import WHY_NOT  # noqa: PLC0415
+    from tests.harness.powershell.mock_cluster import PWSH, MockCluster  # noqa: PLC0415  few tests need it
+    from tests.harness.powershell.program import WHY_NOT  # noqa: PLC0415
 
     if not PWSH:
         pytest.skip(WHY_NOT)
@@ -84,7 +81,7 @@ def qapp(qapp):
     """The application, with the same fonts and the same format of numbers on every machine."""
     from PySide6.QtCore import QLocale  # noqa: PLC0415  only some tests need Qt
 
-    from fonts import use_own_fonts  # noqa: PLC0415
+    from tests.harness.window.fonts import use_own_fonts  # noqa: PLC0415
 
     QLocale.setDefault(QLocale.c())
     use_own_fonts()

@@ -10,8 +10,15 @@ from pathlib import Path
 PACKAGE = Path(__file__).parents[1] / "hvgui"
 FOLDERS = ("engine/physics", "engine/storage", "engine/cluster_service", "engine/procedures", "engine/automation")
 RULES = (
-    *("blackout", "dynamic_memory", "live_migration", "offloading", "patch_times", "pool_capacity", "storage_access"),
-    *("switchless", "time_ranges"),
+    "blackout",
+    "live_migration",
+    "measurements/patch_times",
+    "measurements/time_ranges",
+    "network/switchless",
+    "storage/offloading",
+    "storage/pool_capacity",
+    "storage/storage_access",
+    "vms/dynamic_memory",
 )
 OF_THE_MODEL = re.compile(r"SECONDS?\b|SHARE|IOPS|OVERHEAD|GAIN|FACTOR\b|SLOWEST|OPERATIONS|OUTSTANDING", re.IGNORECASE)
 HAS_ORIGIN = re.compile(

@@ -11,13 +11,13 @@ import pytest
 from msgspec.structs import replace
 
 import hvgui
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.console import as_one_statement, for_console, is_block, statement_count
 from hvgui.requests.core.request import Request
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 _PACKAGE = Path(hvgui.__file__).parent
 _WRITE_STEPS = ("requests/", "exchange/runbook/", "real_cluster/steps/kinds/")

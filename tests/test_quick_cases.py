@@ -8,9 +8,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from quick_cases import WHOLE_IN_CI
+from tests.harness.quick_cases import WHOLE_IN_CI
 
-HARNESS = Path(__file__).resolve().parent / "harness"
+TOP = Path(__file__).resolve().parents[1]
 CASES = """
 import pytest
 
@@ -24,10 +24,10 @@ def test_other(): ...
 
 def collected(folder: Path, names: str, *options: str) -> str:
     (folder / "test_cases.py").write_text(CASES.format(names=names))
-    (folder / "pytest.ini").write_text(f'[pytest]\npythonpath = "{HARNESS.as_posix()}"', encoding="utf-8")
+    (folder / "pytest.ini").write_text(f'[pytest]\npythonpath = "{TOP.as_posix()}"', encoding="utf-8")
     variables = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}
     variables["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
-    command = [sys.executable, "-m", "pytest", "-p", "quick_cases", "--collect-only", "--quiet", *options]
+    command = [sys.executable, "-m", "pytest", "-p", "tests.harness.quick_cases", "--collect-only", "--quiet", *options]
     return subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False).stdout
 
 
@@ -51,4 +51,4 @@ def test_ci_keeps_a_part_of_each_sweep_and_all_cases_of_a_guard(tmp_path: Path) 
 
 
 def test_no_guard_has_moved_away_from_its_exception() -> None:
-    assert [path for path in WHOLE_IN_CI if not (HARNESS.parents[1] / path).exists()] == []
+    assert [path for path in WHOLE_IN_CI if not (TOP / path).exists()] == []

@@ -16,7 +16,7 @@ import pytest
 HERE = Path(__file__).resolve().parent
 INI = """
 [pytest]
-pythonpath = {harness}
+pythonpath = {checkout}
 python_files = careless*.py
 addopts = --strict-config --import-mode=importlib -p no:cacheprovider
 filterwarnings = error
@@ -33,7 +33,7 @@ class Outcome:
 
 def run_inner(folder: Path, cases: str) -> dict[str, Outcome]:
     """Run one file of cases under the harness in a process of its own."""
-    (folder / "pytest.ini").write_text(INI.format(harness=shlex.quote((HERE / "harness").as_posix())), encoding="utf-8")
+    (folder / "pytest.ini").write_text(INI.format(checkout=shlex.quote(HERE.parent.as_posix())), encoding="utf-8")
     (folder / "conftest.py").write_text((HERE / "conftest.py").read_text())
     (folder / cases).write_text((HERE / "strictness_cases" / cases).read_text())
     command = [sys.executable, "-m", "pytest", "-q", "--junitxml=report.xml", cases]

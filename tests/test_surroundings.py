@@ -11,13 +11,13 @@ from pathlib import Path
 
 import pytest
 
-import lockstep
-from strictness import origins
+from tests.harness.strictness import origins
+from tests.harness.window import lockstep
 
 HERE = Path(__file__).resolve().parent
 INI = """
 [pytest]
-pythonpath = {harness}
+pythonpath = {checkout}
 addopts = --import-mode=importlib -p no:cacheprovider
 filterwarnings = error
 """
@@ -46,8 +46,8 @@ def link_to(target: Path, link: Path) -> Path:
 def test_settings_of_another_computer_reach_no_test(tmp_path: Path) -> None:
     home = tmp_path / "Jürgen's files (new)"
     (home / "temp").mkdir(parents=True)
-    harness = link_to(HERE, home / "tests") / "harness"
-    (home / "pytest.ini").write_text(INI.format(harness=shlex.quote(harness.as_posix())), encoding="utf-8")
+    link_to(HERE, home / "tests")
+    (home / "pytest.ini").write_text(INI.format(checkout=shlex.quote(home.as_posix())), encoding="utf-8")
     (home / "no fonts.conf").write_text("<fontconfig/>", encoding="utf-8")
     shutil.copy(HERE / "conftest.py", home)
     shutil.copy(HERE / "strictness_cases" / "surroundings.py", home)

@@ -6,15 +6,11 @@ It needs only `trend_of` and `CapacityResource`, so PYTHONPATH can name the chec
 from __future__ import annotations
 
 import argparse
-import site
-from pathlib import Path
 from statistics import median
-
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import say
 
-from growth_histories import FRESH, KINDS, TUNING, runway_and_truth
+from tests.harness.answers.growth_histories import FRESH, KINDS, TUNING, runway_and_truth
 
 
 def main() -> None:

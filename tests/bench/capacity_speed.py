@@ -8,21 +8,17 @@ The targets are the page within 1 s and its options within 10 s for 200 VMs, in 
 from __future__ import annotations
 
 import argparse
-import site
 import time
 from collections import Counter
 from itertools import pairwise
-from pathlib import Path
-
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 
-from capacity_promises import broken_promises, cluster_with_room
 from hvgui import Lab
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.lab.capacity.options import capacity_options
 from hvgui.lab.capacity.report import capacity_report
+from tests.harness.answers.capacity_promises import broken_promises, cluster_with_room
 
 
 def measure(vms: int, storage: str) -> None:

@@ -10,19 +10,15 @@ from __future__ import annotations
 import argparse
 import functools
 import multiprocessing
-import site
 import sys
 import time
 from collections import Counter
-from pathlib import Path
 
 import msgspec
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
-from chaos_run import HOUR, WEEK, Outcome, RunSettings, run
 from hvgui.engine.state import guests
-from random_guests import equal_curves_once
+from tests.harness.engine.chaos_run import HOUR, WEEK, Outcome, RunSettings, run
+from tests.harness.engine.random_guests import equal_curves_once
 
 COUNTED_EVENTS = ("chaos", "node-removed", "quorum-lost", "failover-began", "failover-succeeded", "group-failed")
 

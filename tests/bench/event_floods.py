@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import contextlib
 import io
-import site
 import sys
 import tempfile
 import time
@@ -16,16 +15,14 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
 from measuring import IS_TINY, say, sized
 from window_speed import Opened
 
 from hvgui import cli
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.gui.model.objects import Kind, Ref
-from jumbled_logs import RECORD
-from written_logs import WrittenLogs
+from tests.harness.answers.jumbled_logs import RECORD
+from tests.harness.answers.written_logs import WrittenLogs
 
 _WEEK_SECONDS = 7 * 86_400
 _COLLECTED = datetime(2026, 11, 9, tzinfo=UTC)

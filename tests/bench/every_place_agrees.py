@@ -8,20 +8,17 @@ inventories are also imported once for each query of the collector that can fail
 from __future__ import annotations
 
 import argparse
-import site
 import sys
 import tempfile
 import time
 from collections import Counter
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
 from measuring import say
 
-from every_place import better_with_less, disagreements, drawn_inventory, lab_of, quick_places
 from hvgui import Lab
-from tight_clusters import tight_cluster
+from tests.harness.answers.every_place import better_with_less, disagreements, drawn_inventory, lab_of, quick_places
+from tests.harness.clusters.tight_clusters import tight_cluster
 
 
 def main() -> int:

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import argparse
 import queue
-import site
 import subprocess
 import sys
 import tempfile
@@ -18,17 +17,15 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
-
 from measuring import IS_TINY, say, sized
 
-from collector_runs import COLLECTOR
-from counted_cluster import FIRST_VM, CountedCluster
 from hvgui.exchange.inventory.collector import USUAL_OPTIONS
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.full_reading_plan import collected_inventory
-from powershell_program import POWERSHELL
+from tests.harness.inventories.collector_runs import COLLECTOR
+from tests.harness.powershell.program import POWERSHELL
+from tests.harness.real_cluster.counted_cluster import FIRST_VM, CountedCluster
 
 NODES, VMS, OPERATION_MS = sized((16, 500, 50), (1, 2, 0))
 MAX_TREE_SECONDS = 10

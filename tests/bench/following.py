@@ -16,7 +16,6 @@ import gc
 import mmap
 import multiprocessing
 import os
-import site
 import sys
 import tempfile
 import threading
@@ -28,7 +27,6 @@ from pathlib import Path
 from random import Random
 
 os.environ["QT_QPA_PLATFORM"] = "offscreen"
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from contextlib import ExitStack
 
@@ -45,7 +43,7 @@ from hvgui.real_cluster.powershell.lines import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 QUIET_SECONDS = sized(60, 10)
 MIGRATION_EVERY_SECONDS = 300
@@ -102,7 +100,7 @@ def migrate(simulated: SimulatedCluster, chance: Random) -> None:
 
 def measure_source(record: ClusterRecord, seconds: int) -> tuple[PlayedSource, float]:
     """Print the queries, and return the readings with the processor seconds for making them of the script's lines."""
-    from scripted_cluster import QUERIES, ScriptedCluster  # noqa: PLC0415  worker processes import this file too
+    from tests.harness.real_cluster.scripted_cluster import QUERIES, ScriptedCluster  # noqa: PLC0415  worker processes import this file too
 
     cluster = ScriptedCluster(SimulatedCluster(record))
     chance = Random(1)

@@ -6,16 +6,13 @@ tests/harness/real_cluster/followed_failures.py says what is compared with their
 from __future__ import annotations
 
 import argparse
-import site
 import sys
 import tempfile
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
 from measuring import say
 
-from followed_failures import follow_failures
+from tests.harness.real_cluster.followed_failures import follow_failures
 
 
 def main() -> int:

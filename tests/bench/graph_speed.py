@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import argparse
 import os
-import site
 import sys
 import time
 from collections.abc import Callable
@@ -18,7 +17,6 @@ from pathlib import Path
 
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 sys.path.insert(0, str(Path(__file__).parents[2]))
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import sized
 from PySide6.QtWidgets import QApplication
@@ -31,7 +29,7 @@ from hvgui.gui.graphs.metric_history import MetricHistory
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import Frame, Pace
-from scripted_session import Script, ScriptedSession, live_task, play, sample
+from tests.harness.window.scripted_session import Script, ScriptedSession, live_task, play, sample
 
 
 def timed(work: Callable[[], object], seconds: float) -> tuple[float, float]:

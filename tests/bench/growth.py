@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import argparse
 import multiprocessing
-import site
 import sys
 import tempfile
 import time
@@ -18,14 +17,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
 from hvgui.cluster.values.ids import VmId
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.session import Session
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.vms.lifecycle import ShutDownVm
-from mass_events import CASES, SAN, CaseRun, TooLongError, lab_of, run_case
+from tests.harness.engine.mass_events import CASES, SAN, CaseRun, TooLongError, lab_of, run_case
 
 NODES = {100: 4, 1000: 16, 8000: 64}
 

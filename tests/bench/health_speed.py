@@ -8,14 +8,12 @@ those of the processor. `--imperfect` checks so many clusters of `imperfect_inve
 from __future__ import annotations
 
 import argparse
-import site
 import sys
 import tempfile
 import time
 from itertools import pairwise
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 
 from measuring import say
@@ -30,7 +28,7 @@ from hvgui.exchange.building.generated import generate_cluster
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.importing.inventory import import_inventory
-from imperfect_inventories import write_readings
+from tests.harness.inventories.imperfect_inventories import write_readings
 
 
 def troubled(record: ClusterRecord) -> ClusterRecord:

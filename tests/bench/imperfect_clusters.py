@@ -11,14 +11,12 @@ from __future__ import annotations
 
 import argparse
 import os
-import site
 import sys
 import tempfile
 import time
 from collections import Counter
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 
@@ -27,9 +25,9 @@ from PySide6.QtCore import QEvent, qInstallMessageHandler
 from PySide6.QtWidgets import QApplication
 
 from hvgui.gui.shell.application import Application, prepare
-from imperfect_inventories import write_readings
-from strictness.isolation import PrivateHome
-from window_tour import Tour
+from tests.harness.inventories.imperfect_inventories import write_readings
+from tests.harness.strictness.isolation import PrivateHome
+from tests.harness.window.window_tour import Tour
 
 
 def tour_of(seed: int, shares: int, application: QApplication) -> Tour:

@@ -5,18 +5,15 @@ The cluster has 16 nodes and 500 VMs. The exit code is 1 if the step takes more 
 
 from __future__ import annotations
 
-import site
 import sys
 import tempfile
 from contextlib import closing
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
-
 from measuring import say, sized
 
-from counted_import import run_import
-from mock_cluster import PWSH, MockCluster
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster
+from tests.harness.real_cluster.counted_import import run_import
 
 NODES, VMS = sized((16, 500), (2, 4))
 MAX_OPERATIONS = 100

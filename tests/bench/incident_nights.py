@@ -6,19 +6,16 @@ tests/harness/answers/seeded_nights.py has the failures.
 from __future__ import annotations
 
 import argparse
-import site
 import sys
 import tempfile
 from collections import Counter
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
 from measuring import say
 
-from nights_from_logs import HANDICAPS, faults_from_logs, has_known_cause, told_by_logs
-from recorded_nights import recording_mistakes
-from seeded_nights import SeededNight
+from tests.harness.answers.nights_from_logs import HANDICAPS, faults_from_logs, has_known_cause, told_by_logs
+from tests.harness.answers.recorded_nights import recording_mistakes
+from tests.harness.answers.seeded_nights import SeededNight
 
 
 def compare_logs(seeds: range) -> set[int]:

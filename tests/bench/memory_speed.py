@@ -6,13 +6,9 @@ One second's balance of a node with 384 VMs, at rest and short of memory with ev
 
 from __future__ import annotations
 
-import site
 import statistics
 import sys
 import time
-from pathlib import Path
-
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import sized
 from msgspec.structs import replace
@@ -25,8 +21,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to
 from hvgui.engine.shortcuts import quiet_memory
 from hvgui.engine.state.world import Silent
-from memory_labs import TODAY, dynamic_guest
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.memory_labs import TODAY, dynamic_guest
 
 
 def host(vms: int, gigabytes: int, noise: float, nodes: int = 1) -> ClusterRecord:

@@ -11,7 +11,6 @@ import gc
 import os
 import pickle
 import signal
-import site
 import sys
 import textwrap
 import threading
@@ -185,7 +184,6 @@ class QuickTests:
 def with_quick_tests(tests: Iterable[str], work: Callable[[QuickTests], None]) -> int:
     """Collect the tests in these files and folders, and call `work`. Return 0, or the exit code of pytest."""
     sys.path.insert(0, str(TOP))  # Before an hvgui that is installed from elsewhere.
-    site.addsitedir(str(TOP / "tests" / "harness"))
     os.environ.update(PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", OPENBLAS_NUM_THREADS="1")
     options = ["-c", os.devnull, "--rootdir", str(TOP), "--noconftest", "--import-mode=importlib", "--assert=plain"]
     options += ["-s", "-W", "error", "-p", "no:cacheprovider", "-qq", "-p", "no:logging"]

@@ -14,7 +14,6 @@ import random
 import resource
 import shutil
 import signal
-import site
 import sys
 import tempfile
 import time
@@ -23,10 +22,8 @@ from collections import Counter
 from multiprocessing.connection import Connection
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
-
-from import_checks import check_import, state_of
-from import_fuzzing import copy_folder, corrupt_folder, intact_folders
+from tests.harness.files.import_checks import check_import, state_of
+from tests.harness.files.import_fuzzing import copy_folder, corrupt_folder, intact_folders
 
 MAX_SECONDS = 30
 MAX_BYTES = 2_000_000_000

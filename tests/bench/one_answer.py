@@ -8,17 +8,13 @@ others restart), that is counted. `every_place_agrees.py` compares the places th
 from __future__ import annotations
 
 import argparse
-import site
 import sys
 import time
 from collections import Counter
-from pathlib import Path
-
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 
-from tight_clusters import disagreements, tight_cluster
+from tests.harness.clusters.tight_clusters import disagreements, tight_cluster
 
 
 def main() -> int:

@@ -7,21 +7,19 @@ PowerShell 7. `tests/harness/runbooks/runbook_sequences.py` describes a sequence
 from __future__ import annotations
 
 import argparse
-import site
 import sys
 import tempfile
 import traceback
 from collections import Counter
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 
 from measuring import say
 
-from mock_cluster import PWSH, MockCluster
-from powershell_program import WHY_NOT
-from runbook_sequences import everything_to_cover, run_sequence
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster
+from tests.harness.powershell.program import WHY_NOT
+from tests.harness.runbooks.runbook_sequences import everything_to_cover, run_sequence
 
 _FULL_RUN = 300
 

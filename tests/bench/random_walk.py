@@ -13,7 +13,6 @@ import faulthandler
 import itertools
 import multiprocessing
 import os
-import site
 import sys
 import tempfile
 import time
@@ -22,7 +21,6 @@ from concurrent.futures.process import BrokenProcessPool, ProcessPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 
@@ -32,9 +30,9 @@ from PySide6.QtWidgets import QApplication
 
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.menus.all_commands import COMMANDS
-from strictness.isolation import PrivateHome
-from walked_labs import LABS, ImportedLab, WalkedLab
-from window_walk import Walk, last_actions
+from tests.harness.strictness.isolation import PrivateHome
+from tests.harness.window.walked_labs import LABS, ImportedLab, WalkedLab
+from tests.harness.window.window_walk import Walk, last_actions
 
 _ACTIONS_PER_WALK = 250
 

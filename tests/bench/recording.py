@@ -10,7 +10,6 @@ from __future__ import annotations
 import argparse
 import contextlib
 import random
-import site
 import sqlite3
 import sys
 import tempfile
@@ -21,8 +20,6 @@ from statistics import median
 
 from measuring import say, sized
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rows import RowKind
@@ -30,7 +27,7 @@ from hvgui.lab.batch.dated_incidents import recorded_incidents
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.past import RecordedPast
 from hvgui.real_cluster.following.stable_ids import StableIds
-from recorded_clusters import DAY_MS, HOUR_MS, MadeUpReadings, cluster_record
+from tests.harness.real_cluster.recorded_clusters import DAY_MS, HOUR_MS, MadeUpReadings, cluster_record
 
 
 def peak_megabytes() -> str:

@@ -8,20 +8,17 @@ progress, and continued. With four nodes, that is done at every fifth of these m
 from __future__ import annotations
 
 import argparse
-import site
 import sys
 import tempfile
 from itertools import product
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
 from measuring import say
 
 from hvgui.cluster.records.settings import RepairWait
-from mock_cluster import PWSH, MockCluster
-from patch_nights import PatchNight, begin_night, interrupted_nights, wrong_at_the_end
-from powershell_program import WHY_NOT
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster
+from tests.harness.powershell.program import WHY_NOT
+from tests.harness.runbooks.patch_nights import PatchNight, begin_night, interrupted_nights, wrong_at_the_end
 
 RELEASES = (("2016", False), ("2019", False), ("2019", True), ("2022", True), ("2025", True))
 """Each with whether its drain takes the node's drives out of the pool."""

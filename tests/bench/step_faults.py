@@ -11,19 +11,16 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import site
 import sys
 import tempfile
 from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
-
-from faulty_steps import FAULTY_KINDS, HVGUI, drawn, every_point, outcome_of
-from mock_cluster import PWSH, MockCluster
-from powershell_program import WHY_NOT
-from scripted_steps import ImitatedStepScript, RealStepScript, StepScript
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster
+from tests.harness.powershell.program import WHY_NOT
+from tests.harness.real_cluster.faulty_steps import FAULTY_KINDS, HVGUI, drawn, every_point, outcome_of
+from tests.harness.real_cluster.scripted_steps import ImitatedStepScript, RealStepScript, StepScript
 
 
 def main(arguments: Sequence[str]) -> int:

@@ -5,15 +5,9 @@ Usage: QT_QPA_PLATFORM=offscreen python tests/bench/storage_speed.py
 
 from __future__ import annotations
 
-import site
 import sys
 import time
 from collections.abc import Callable
-from pathlib import Path
-
-from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
-
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import say, sized
 from msgspec.structs import replace
@@ -32,6 +26,7 @@ from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import built
+from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
@@ -41,8 +36,8 @@ from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.storage_columns import DISK_TABLE
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
-from mock_session import MockSession
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.mock_session import MockSession
 
 VMS, DISKS = sized((40, 250), (2, 20))
 

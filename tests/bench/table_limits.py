@@ -7,17 +7,14 @@ from __future__ import annotations
 
 import os
 import re
-import site
 import subprocess
 import sys
 import zipfile
 from pathlib import Path
 
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
-
 from measuring import sized
 
-from workbook_writing import column_name, write_workbook
+from tests.harness.files.workbook_writing import column_name, write_workbook
 
 _FIRST = ("VM", "Powerstate", "Template", "CPUs", "Memory", "Provisioned MiB", "In Use MiB", "Cluster", "VM UUID")
 _HEADINGS = (*_FIRST, *(f"Column {number}" for number in range(81)))

@@ -5,13 +5,10 @@
 from __future__ import annotations
 
 import resource
-import site
 import sys
 import tempfile
 import time
 from pathlib import Path
-
-site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 
 from measuring import sized
 
@@ -19,8 +16,8 @@ from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import build_sized_lab
 from hvgui.exchange.tables.sizing import calculate_sizing
 from hvgui.exchange.tables.sizing_plan import SizingPlan
-from rvtools_export import rvtools_sheets
-from workbook_writing import write_workbook
+from tests.harness.files.rvtools_export import rvtools_sheets
+from tests.harness.files.workbook_writing import write_workbook
 
 
 def say(what: str, began: float) -> None:

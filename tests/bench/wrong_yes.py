@@ -8,16 +8,12 @@ from __future__ import annotations
 
 import argparse
 import random
-import site
 import sys
 import time
-from pathlib import Path
-
-site.addsitedir(str(Path(__file__).resolve().parents[1] / "harness"))
 
 from measuring import say
 
-from fault_product import all_cases, wrong_yes
+from tests.harness.inventories.fault_product import all_cases, wrong_yes
 
 
 def main() -> int:

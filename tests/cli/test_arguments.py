@@ -19,7 +19,7 @@ from hvgui.cli import window
 from hvgui.cli.arguments import parse
 from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED, PIPE_CLOSED
 from hvgui.exchange.building.sample_catalog import names_with_editions
-from large_files import resize
+from tests.harness.files.large_files import resize
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

@@ -23,7 +23,7 @@ from hvgui.requests.conditions.checked import what_was_checked
 from hvgui.requests.core.problems import blockers
 from hvgui.simulation.errors import WrongRequestError
 from hvgui.simulation.named_requests import requests_named
-from one_host import desktop, half_read, host_file, server
+from tests.harness.inventories.one_host import desktop, half_read, host_file, server
 
 Json = dict[str, Any]
 CLUSTER_WORDS = re.compile(r"quorum|witness|\bN-1\b|drain|fails? over|failover|other nodes?\b", re.IGNORECASE)

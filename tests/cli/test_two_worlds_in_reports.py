@@ -12,12 +12,12 @@ from unittest import mock
 
 import pytest
 
-from html_page import HtmlPage
 from hvgui import cli
 from hvgui.cli.arguments import COMMANDS
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.lab.workers.pacing import DutyCycle
-from two_worlds import (
+from tests.harness.files.html_page import HtmlPage
+from tests.harness.inventories.two_worlds import (
     IN_EVERY_IMPORT,
     PARTIAL_INVENTORIES,
     SWEPT_INVENTORIES,

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.nodes import DrainState
@@ -39,6 +38,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.vms.lifecycle import ResetVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 
 OTHER = VmId(1)
 

@@ -10,12 +10,12 @@ from pathlib import Path
 
 import pytest
 
-from collector_runs import QUIET, needs_powershell, run
 from hvgui.exchange.inventory.collector import WITHOUT_WINDOWS_POWERSHELL, find_powershell
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.shipped import shipped_folder
-from powershell_program import COMMAND, program_for_tests, quotable
-from runbook_labs import record_of, rehearsed
+from tests.harness.inventories.collector_runs import QUIET, needs_powershell, run
+from tests.harness.powershell.program import COMMAND, program_for_tests, quotable
+from tests.harness.runbooks.runbook_labs import record_of, rehearsed
 
 TESTS = quotable(Path(__file__).parents[1])
 RESOURCES = quotable(shipped_folder())

@@ -17,7 +17,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 
 @pytest.fixture(autouse=True)

@@ -23,8 +23,8 @@ from write_reference import GUIDE, MARKED
 
 from hvgui.cli import main
 from hvgui.cli.arguments import parse
-from long_form import IS_LONG, short_or_long
-from powershell_checker import literals
+from tests.harness.long_form import IS_LONG, short_or_long
+from tests.harness.powershell.checker import literals
 
 TOP = GUIDE.parents[1]
 PAGES = {path.stem.lstrip("0123456789-"): path for path in (TOP / "README.md", *sorted(GUIDE.glob("*/*.md")))}

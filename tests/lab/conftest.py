@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.vm_settings import MemoryRegion, WritePattern
@@ -22,6 +21,7 @@ from hvgui.lab.file.locking import LabLock
 from hvgui.lab.messages.frames import Frame
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.outbox import Outbox
+from tests.harness.clusters.first_lab import first_lab
 
 
 class HandClock:

@@ -14,11 +14,11 @@ from hyper_v_check.own_vms import CheckError, Computer, DiskFacts, OwnVms, VmFac
 from hyper_v_check.stages import Stage, differences
 from msgspec.structs import replace
 
-from changing_host import ChangingHost
-from collector_runs import needs_powershell
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, StepGoal
-from one_host import desktop, host_record
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.inventories.one_host import desktop, host_record
+from tests.harness.powershell.changing_host import ChangingHost
 
 _RANDOM_PART = "0123456789abcdef"
 _NAME = f"hvgui-check-{_RANDOM_PART}"

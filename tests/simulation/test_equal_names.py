@@ -10,9 +10,9 @@ import pytest
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.simulation import RefusedError, WrongRequestError
-from mock_cluster import MockCluster
-from realistic_inventory import realistic_inventory, write_realistic_inventory
-from round_trip import assert_runbook_matches_lab
+from tests.harness.inventories.realistic_inventory import realistic_inventory, write_realistic_inventory
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
 
 AMBIGUOUS = "2 virtual machines are named TEST. Use the unique ID instead: "
 

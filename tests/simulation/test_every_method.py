@@ -17,7 +17,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.lab.batch.verification import verify
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 SEED = int(os.environ.get("HVGUI_TEST_SEED", "1"))
 MAKERS = {"new", "sample", "open", "inventory", "load"}

@@ -6,9 +6,9 @@ import pickle
 
 import pytest
 
-from ailing_cluster import ISO_KEY, ailing_record
 from hvgui import Lab, WrongRequestError
 from hvgui.lab.messages.errors import LabError
+from tests.harness.clusters.ailing_cluster import ISO_KEY, ailing_record
 
 
 @pytest.mark.thorough

@@ -20,8 +20,8 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.simulation import WrongArgumentError
-from stepped_source import SteppedSource
-from written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 
 def test_outages_have_the_names_of_the_json_and_can_be_narrowed() -> None:

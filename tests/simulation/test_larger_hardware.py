@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.storage_pool import Media
@@ -25,9 +24,10 @@ from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
 from hvgui.requests.storage.pool import AddDrives, CreateVolume, FailDrive
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from hvgui.simulation.lab import Lab as PythonLab
-from pool_labs import pool_record
-from runbook_labs import OFF, RUNS, record_of
-from storage_labs import SPARE, VOLUME1, VOLUME2
+from tests.harness.engine.engine_world import NODE1, Lab
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.engine.storage_labs import SPARE, VOLUME1, VOLUME2
+from tests.harness.runbooks.runbook_labs import OFF, RUNS, record_of
 
 SYSTEM, DATA, NEW = (Controller.IDE, 0, 0), (Controller.SCSI, 0, 0), (Controller.SCSI, 0, 1)
 

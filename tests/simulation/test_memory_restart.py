@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from disk_cases import Grove
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.vms.memory_restart import CancelMemoryChange, RestartWithMemory
+from tests.harness.request_cases.disk_cases import Grove
 
 DYNAMIC = MemorySettings(4 * GIB, 2 * GIB, 16 * GIB, dynamic=True)
 

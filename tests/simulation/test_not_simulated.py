@@ -14,8 +14,8 @@ from hvgui.exchange.runbook.pasting import copied_requests
 from hvgui.requests.core.problems import NOT_SIMULATED
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.simulation.named_requests import requests_named
-from read_in_full import imported
-from withheld_facts import RUNNING_VM, TARGET, Json, sound_inventory, with_failed_query
+from tests.harness.inventories.read_in_full import imported
+from tests.harness.inventories.withheld_facts import RUNNING_VM, TARGET, Json, sound_inventory, with_failed_query
 
 DISKS = ("Get-VMHardDiskDrive", "HardDrives")
 CASES: dict[str, tuple[tuple[str, str], Json]] = {

@@ -24,7 +24,7 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.migration.live_migration import LiveMigrate
-from measured_inventories import READ_AT, inventory, migration, vm
+from tests.harness.inventories.measured_inventories import READ_AT, inventory, migration, vm
 
 Json = dict[str, Any]
 Move = tuple[float, float]

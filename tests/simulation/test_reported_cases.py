@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.vms.import_and_clone import export_problem
-from pool_labs import pool_record
+from tests.harness.engine.pool_labs import pool_record
 
 
 def loaded(folder: Path, text: str) -> Lab:

@@ -29,8 +29,8 @@ from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.nodes.corrections import CorrectNodeMemory
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from measured_inventory import measured_inventory, saved
-from runbook_labs import rehearsed
+from tests.harness.inventories.measured_inventory import measured_inventory, saved
+from tests.harness.runbooks.runbook_labs import rehearsed
 
 
 def _with_gaps(migrations: int = 0, *, with_history: bool = False) -> dict[str, Any]:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from disk_cases import Grove
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.metrics import migration_progress
-from realistic_inventory import vm_entry
+from tests.harness.inventories.realistic_inventory import vm_entry
+from tests.harness.request_cases.disk_cases import Grove
 
 
 def _busy_vm_on_slow_links(content):

@@ -7,8 +7,6 @@ import json
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read_record
-from disk_cases import Grove
 from hvgui import Lab, cli
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Guess, TaskKind, TaskState
@@ -24,7 +22,9 @@ from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.health.report import HealthFix
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
-from realistic_inventory import write_realistic_inventory
+from tests.harness.inventories.barely_read import barely_read_record
+from tests.harness.inventories.realistic_inventory import write_realistic_inventory
+from tests.harness.request_cases.disk_cases import Grove
 
 FIXED_DISK = [{"kind": "fixed", "name": "data", "size": "20 GB", "volume": "Volume1"}]
 

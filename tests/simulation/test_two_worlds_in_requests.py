@@ -9,8 +9,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from every_request import ONE_OF_EACH
-from html_page import HtmlPage
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
@@ -25,8 +23,9 @@ from hvgui.requests.core.request_in_lab import RequestInLab
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.lifecycle import ResetVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from read_in_full import full_inventory, imported
-from two_worlds import (
+from tests.harness.files.html_page import HtmlPage
+from tests.harness.inventories.read_in_full import full_inventory, imported
+from tests.harness.inventories.two_worlds import (
     IN_EVERY_IMPORT,
     PARTIAL_INVENTORIES,
     Shown,
@@ -35,6 +34,7 @@ from two_worlds import (
     unmarked_differences,
     unread_figures,
 )
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 _VMS = ("WEB", "IDLE")
 """One runs, and the other is off. Each partial inventory lacks something of them, or of their node."""

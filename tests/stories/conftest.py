@@ -14,8 +14,6 @@ from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from followed_window import FollowedWindow
-from fonts import OTHER_FONTS, installed_fonts
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.garbage_collector import GarbageCollector
@@ -24,11 +22,13 @@ from hvgui.lab.running.session import Session
 from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import StepSender
-from lockstep import LockstepBot, keep_in_step
-from newcomer import Newcomer
-from stepped_source import SteppedSource
-from strictness.surroundings import OWN_FAMILY
-from user_actions import trigger
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.strictness.surroundings import OWN_FAMILY
+from tests.harness.window.fonts import OTHER_FONTS, installed_fonts
+from tests.harness.window.lockstep import LockstepBot, keep_in_step
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import trigger
 
 
 @pytest.fixture(autouse=True)

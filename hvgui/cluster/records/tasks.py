@@ -170,7 +170,7 @@ class ImportOrigin(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class Guess(enum.Enum):
-    """Why a duration is a range, as stored labs name it. `rules/measurements/time_ranges.py` gets that from `source_of`."""
+    """Why a duration is a range, as stored labs name it. `time_ranges.py` gets that from `source_of`."""
 
     STORAGE_SPEED = "storage speed"
     EARLIER_COPIES = "earlier copies"

@@ -12,7 +12,7 @@ from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.releases.profiles import PROFILES
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
 @pytest.fixture

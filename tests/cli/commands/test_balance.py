@@ -13,7 +13,7 @@ from hvgui.cli.files import record_of, write_lab
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.batch.verification import verify
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
 @pytest.fixture

@@ -11,7 +11,7 @@ import pytest
 from hvgui import Lab, cli
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.lab.messages.errors import LabError
-from measured_inventories import inventory, vm
+from tests.harness.inventories.measured_inventories import inventory, vm
 
 Capture = pytest.CaptureFixture[str]
 

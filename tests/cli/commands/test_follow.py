@@ -16,8 +16,6 @@ from pathlib import Path
 
 import pytest
 
-from collector_runs import needs_powershell
-from counted_cluster import CountedCluster
 from hvgui.cli import main, terminal
 from hvgui.cli.commands import follow
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -29,7 +27,9 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
-from stepped_source import SteppedSource
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.real_cluster.counted_cluster import CountedCluster
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 Story = Callable[[SteppedSource], None]
 Followed = Callable[..., tuple[int, list[str], str]]

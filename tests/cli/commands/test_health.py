@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from ailing_cluster import ISO_KEY, ailing_inventory, ailing_record
 from hvgui import Lab, cli
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.exchange.inventory.writing import write_inventory
+from tests.harness.clusters.ailing_cluster import ISO_KEY, ailing_inventory, ailing_record
 
 Capture = pytest.CaptureFixture[str]
 

@@ -24,8 +24,8 @@ from hvgui.lab.batch.unattended import UnattendedLab, open_unattended
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.create_and_delete import DeleteVm
-from import_folders import hyper_v_export, ovf_text, stopped_vm
-from storage_labs import busy_guest, storage_record
+from tests.harness.engine.storage_labs import busy_guest, storage_record
+from tests.harness.files.import_folders import hyper_v_export, ovf_text, stopped_vm
 
 VM = VmId(0)
 

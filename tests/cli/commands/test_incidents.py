@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from followed_night import VICTIM, FollowedNight
 from hvgui import Lab, cli
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.exchange.building.sample_catalog import BAD_NIGHT_FILE
@@ -17,6 +16,7 @@ from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.shipped import shipped_file
+from tests.harness.real_cluster.followed_night import VICTIM, FollowedNight
 
 
 @pytest.fixture(scope="module")

@@ -9,8 +9,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import guest
-from html_page import HtmlPage
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cli.arguments import parse
@@ -22,7 +20,9 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.maintenance import MaintenanceOptions, choices_of, options_of
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.engine_world import guest
+from tests.harness.files.html_page import HtmlPage
 
 TIED = "<b>x</b>, 'y'"
 """The name of a VM that can't leave NODE1."""

@@ -32,7 +32,7 @@ from hvgui.exchange.building.lab_plan import (
     typical_vm_mix,
 )
 from hvgui.lab.file.reading import read_lab, restore_world
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 _GROUPS = st.lists(st.builds(VmGroup, st.sampled_from(list(WORKLOADS)), st.integers(1, 99)), max_size=4)
 _PLANS = st.builds(

@@ -10,8 +10,8 @@ import pytest
 from hvgui import cli
 from hvgui.cli.files import record_of
 from hvgui.cli.terminal import BAD_INPUT
-from rvtools_export import rvtools_sheets
-from workbook_writing import write_workbook
+from tests.harness.files.rvtools_export import rvtools_sheets
+from tests.harness.files.workbook_writing import write_workbook
 
 
 @pytest.fixture(scope="module")

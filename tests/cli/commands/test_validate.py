@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from first_lab import first_lab
 from hvgui import cli
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.lab.running.session import Session
+from tests.harness.clusters.first_lab import first_lab
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

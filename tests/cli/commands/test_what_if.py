@@ -13,7 +13,7 @@ import pytest
 from hvgui import cli
 from hvgui.cli.files import write_lab
 from hvgui.cli.terminal import BAD_INPUT
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
 @pytest.fixture

@@ -30,7 +30,7 @@ from hvgui.cluster.rules.quorum import model_of, quorum_status, quorum_status_am
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.failover.quorum import SetHeartbeat, SetQuorum
-from small_cluster import CLIENTS, MIGRATION, small_record
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record
 
 SIZES = range(1, 9)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import product
 
 from hvgui.cluster.records.snapshots import Snapshot, checkpoints_below, descendants, shown_parent
-from small_cluster import small_vm
+from tests.harness.clusters.small_cluster import small_vm
 
 
 def test_walks_visit_no_checkpoint_twice_whatever_the_parents_are() -> None:

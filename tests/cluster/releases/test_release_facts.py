@@ -19,7 +19,7 @@ from hvgui.cluster.rules.quorum import assigned_votes, model_of, quorum_status, 
 from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.generated import generate_cluster
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 RESILIENCY_EVENTS = {
     "node-removed": 1135,

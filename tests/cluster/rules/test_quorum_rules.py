@@ -7,7 +7,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from changed_clusters import NODE1, NODE2, NODE3, NODE4, change, change_nodes, cluster_of, split, spread, vm_on
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import ResiliencyLevel, ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole
@@ -19,7 +18,19 @@ from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.rules.quorum import QuorumStatus, quorum_status
 from hvgui.cluster.values.ids import LunId, SanId
 from hvgui.cluster.values.units import GIB, nanoseconds
-from small_cluster import CLIENTS, MIGRATION
+from tests.harness.clusters.changed_clusters import (
+    NODE1,
+    NODE2,
+    NODE3,
+    NODE4,
+    change,
+    change_nodes,
+    cluster_of,
+    split,
+    spread,
+    vm_on,
+)
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
 
 MAJORITY, DISK, SHARE, DISK_ONLY, CLOUD = QuorumModel
 OLD = "2008 R2 SP1"

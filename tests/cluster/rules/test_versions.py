@@ -17,7 +17,7 @@ from hvgui.cluster.rules.versions import is_in_upgrade, release_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 VM, OTHER = VmId(0), VmId(1)
 

@@ -9,9 +9,9 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from hbal_text import HbalCluster, HbalResult, hbal_cluster, population_of, run_hbal
 from hvgui.engine.balancing.planner import Wish, arranged
 from hvgui.engine.balancing.search import ChangingOwners
+from tests.harness.engine.hbal_text import HbalCluster, HbalResult, hbal_cluster, population_of, run_hbal
 
 HBAL = shutil.which("hbal")
 VERDICTS = Path(__file__).parents[2] / "data" / "hbal_verdicts.csv"

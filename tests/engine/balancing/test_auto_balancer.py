@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, Lab, guest, lab_record
 from hvgui.cluster.records.balancing import AutoBalancer, BalancerLevel, BalancerMode, LoadWatch, WatchMode
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
@@ -16,6 +15,7 @@ from hvgui.engine.procedures.balancing import auto_balancer
 from hvgui.requests.failover.affinity import AddAffinityRule
 from hvgui.requests.failover.fault_domains import SetFaultDomain
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, Lab, guest, lab_record
 
 HALF_HOUR = 1800.0
 

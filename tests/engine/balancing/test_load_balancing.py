@@ -12,7 +12,6 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from hvgui.cluster.records.balancing import LoadWatch, Tip, TipState, WatchedResource, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -33,7 +32,8 @@ from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.nodes.servers import NewServer
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from long_form import short_or_long
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from tests.harness.long_form import short_or_long
 
 MANUAL = LoadWatch(WatchMode.MANUAL, window_seconds=60, aggressiveness=4)
 AUTOMATIC = replace(MANUAL, mode=WatchMode.AUTOMATIC)

@@ -6,7 +6,6 @@ import pytest
 from hypothesis import HealthCheck, example, given, settings
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, Lab, guest
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.changes import ClusterRecord
@@ -18,9 +17,10 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.balancing.planner import Wish, plan
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.requests.migration.live_migration import LiveMigrate
-from long_form import short_or_long
-from random_clusters import SEEDS, random_cluster
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.random_clusters import SEEDS, random_cluster
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.engine_world import CLIENTS, Lab, guest
+from tests.harness.long_form import short_or_long
 
 PATIENT = settings(max_examples=short_or_long(12, 40), deadline=None, suppress_health_check=[HealthCheck.too_slow])
 

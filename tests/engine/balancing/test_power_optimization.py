@@ -11,7 +11,6 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import NODE1, Lab, guest, lab_record
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, PowerStep, WatchMode, saved_kilowatt_hours
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
@@ -31,8 +30,9 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from long_form import short_or_long
-from storage_labs import storage_record
+from tests.harness.engine.engine_world import NODE1, Lab, guest, lab_record
+from tests.harness.engine.storage_labs import storage_record
+from tests.harness.long_form import short_or_long
 
 HOUR = 3600.0
 SETTLED_SECONDS = short_or_long(HOUR, 3 * HOUR)

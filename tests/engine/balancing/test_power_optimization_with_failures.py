@@ -9,9 +9,6 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import chaos_record, needs_power, settle, violations
-from engine_world import NODE1, Lab, guest, lab_record
-from failover_labs import PATIENT
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
@@ -26,6 +23,9 @@ from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, HangClusterService
 from hvgui.requests.nodes.random_failures import StartChaos
+from tests.harness.engine.chaos_labs import chaos_record, needs_power, settle, violations
+from tests.harness.engine.engine_world import NODE1, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import PATIENT
 
 SAVING = LoadWatch(
     WatchMode.AUTOMATIC, window_seconds=150, power=PowerSaving(is_on=True, rest_seconds=300, least_nodes=2)

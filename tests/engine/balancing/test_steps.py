@@ -10,7 +10,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from hbal_text import hbal_cluster, population_of
 from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
 from hvgui.cluster.values.units import GIB, MIB
@@ -21,6 +20,7 @@ from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.engine.physics.precopy import StepKind
+from tests.harness.engine.hbal_text import hbal_cluster, population_of
 
 SMALL = st.tuples(st.integers(2, 6), st.integers(1, 24), st.integers(0, 10_000))
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules, GroupSet, GroupSets
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
@@ -24,6 +23,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNod
 from hvgui.requests.storage.sans import FailPath, RestorePath
 from hvgui.requests.storage.shared_volumes import MoveCoordinator, RemoveSharedVolume
 from hvgui.requests.vms.create_and_delete import DeleteVm
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 
 OTHER, VOLUME = VmId(1), VolumeId(0)
 TOGETHER, APART = AffinityKind.SAME_NODE, AffinityKind.DIFFERENT_NODE

@@ -7,8 +7,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
-from failover_labs import failover_lab, machine, vm_locations
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
@@ -25,6 +23,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
+from tests.harness.engine.failover_labs import failover_lab, machine, vm_locations
 
 HOUR = 3600.0
 AT_ONCE = FailoverPolicy(failback=Failback.IMMEDIATELY)

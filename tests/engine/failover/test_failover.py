@@ -7,8 +7,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.quorum import HeartbeatSettings
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
@@ -27,6 +25,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
 
 
 @pytest.mark.parametrize(("delay_ms", "threshold"), [(1000, 5), (250, 3), (2000, 10), (500, 4)])

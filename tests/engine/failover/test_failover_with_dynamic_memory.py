@@ -7,8 +7,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from chaos_labs import settle, violations
-from failover_labs import PATIENT
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -21,8 +19,10 @@ from hvgui.engine.state.world import Recorder
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from long_form import short_or_long
-from memory_labs import SP1, MemoryLab, assigned_mib, dynamic_guest, fits, memory_record
+from tests.harness.engine.chaos_labs import settle, violations
+from tests.harness.engine.failover_labs import PATIENT
+from tests.harness.engine.memory_labs import SP1, MemoryLab, assigned_mib, dynamic_guest, fits, memory_record
+from tests.harness.long_form import short_or_long
 
 NODE1, NODE2, NODE3 = NodeId(0), NodeId(1), NodeId(2)
 

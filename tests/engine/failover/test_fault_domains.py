@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, VM, Lab
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -24,7 +23,8 @@ from hvgui.requests.failover.fault_domains import (
 from hvgui.requests.failover_rules.order import candidates
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import PowerOnNode
-from site_labs import MIRRORED, NORTH, SOUTH, stored, two_sites
+from tests.harness.engine.engine_world import NODE1, VM, Lab
+from tests.harness.engine.site_labs import MIRRORED, NORTH, SOUTH, stored, two_sites
 
 
 def site_of(lab: Lab, vm: VmId = VM) -> str:

@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE3, Lab, guest, lab_record
-from failover_labs import failover_lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import GroupSet, GroupSets, StartupSetting
 from hvgui.cluster.records.nodes import DrainState
@@ -21,6 +19,8 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.sans import FailSan, RestoreSan
 from hvgui.requests.vms.lifecycle import PauseVm, StartVm, TurnOffVm
+from tests.harness.engine.engine_world import NODE1, NODE3, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import failover_lab
 
 BASE, APP = VmId(0), VmId(1)
 BOOT = PROFILES["2016"].timings.boot_seconds

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from engine_world import NODE1, guest
-from failover_labs import failover_lab
 from hvgui.cluster.records.quorum import QuorumModel, Tally
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.failover.quorum import SetNodeVote, SetQuorum
 from hvgui.requests.nodes.failures import CrashNode
+from tests.harness.engine.engine_world import NODE1, guest
+from tests.harness.engine.failover_labs import failover_lab
 
 
 def test_nodes_without_a_vote_never_affect_quorum() -> None:

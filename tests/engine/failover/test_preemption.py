@@ -5,9 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import violations
-from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
-from failover_labs import PATIENT, vm_locations
 from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -24,6 +21,9 @@ from hvgui.requests.failover_rules.rooms import Rooms
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, TurnOffVm
+from tests.harness.engine.chaos_labs import violations
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import PATIENT, vm_locations
 
 RUNNING, SAVED, CRITICAL = VmState.RUNNING, VmState.SAVED, VmState.CRITICAL
 

@@ -8,8 +8,6 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState, ServiceState
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumSettings, Tally
 from hvgui.cluster.records.storage import Lun, LunUse
@@ -39,6 +37,8 @@ from hvgui.requests.network.cluster_networks import (
 from hvgui.requests.nodes.failures import CrashNode, HangClusterService, PowerOnNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
 
 UP, DOWN, ISOLATED = NodeState.UP, NodeState.DOWN, NodeState.ISOLATED
 

@@ -5,9 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import violations
-from engine_world import CLIENTS, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import PATIENT, failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.failover import ResiliencyLevel, ResiliencySettings
@@ -34,6 +31,9 @@ from hvgui.requests.nodes.membership import EvictNode, StartClusterService, Stop
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.storage.sans import FailSan, RestoreSan
 from hvgui.requests.storage.shared_volumes import AddFileShare, MoveCoordinator, RemoveSharedVolume
+from tests.harness.engine.chaos_labs import violations
+from tests.harness.engine.engine_world import CLIENTS, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import PATIENT, failover_lab, machine, node_states, vm_locations
 
 TODAY = PROFILES["2022"]
 ISOLATION = 247.5

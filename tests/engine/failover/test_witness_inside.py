@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
-from failover_labs import partitioned
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
@@ -22,7 +20,9 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.vms.lifecycle import PauseVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from pool_labs import pool_record
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import partitioned
+from tests.harness.engine.pool_labs import pool_record
 
 PLACES = ("clustered", "not clustered", "node")
 YEARS = ("2008 R2", "2022")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, LINK, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import Lun, LunUse, VirtualDisk, VolumeState
 from hvgui.cluster.records.tasks import MigrationResult, Phase, TaskState
@@ -24,6 +23,7 @@ from hvgui.requests.network.cluster_networks import CutLink, RestoreLink, SetLin
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.vms.memory_and_processors import SetLoad
+from tests.harness.engine.engine_world import CLIENTS, LINK, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 
 TIMINGS = DEFAULT_PROFILE.timings
 FIRST_PASS_SECONDS = (2 * GIB / 4096 * 4104 - TIMINGS.in_flight_bytes) / LINK

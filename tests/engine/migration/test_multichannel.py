@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import LINK, MIGRATION, NODE1, NODE2, VM, Lab, guest, lab_record
 from hvgui.cluster.records.network import GIGABIT, Link
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.tasks import TaskState
@@ -15,6 +14,7 @@ from hvgui.engine.metrics import migration_progress
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
+from tests.harness.engine.engine_world import LINK, MIGRATION, NODE1, NODE2, VM, Lab, guest, lab_record
 
 SECOND = NetworkId(2)
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import Scheduling
@@ -21,6 +20,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.vms.lifecycle import StartVm
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
 
 NODE3 = NodeId(2)
 LOGICAL = Cluster(lab_record()).logical_processors_of(NODE1)

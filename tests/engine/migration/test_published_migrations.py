@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import LINK, MIGRATION, NODE1, NODE2, Lab, guest, lab_record
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
@@ -13,6 +12,7 @@ from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.requests.migration.live_migration import LiveMigrate
+from tests.harness.engine.engine_world import LINK, MIGRATION, NODE1, NODE2, Lab, guest, lab_record
 
 SINCE_2012 = ["2012 R2", "2016", "2019", "2022", "2025"]
 

@@ -7,7 +7,6 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, LINK, NODE1, NODE2, STATE_BYTES, VM, Lab, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import Lun, LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import MigrationResult, Phase, TaskState
@@ -25,6 +24,7 @@ from hvgui.requests.network.cluster_networks import CutLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetClients
+from tests.harness.engine.engine_world import CLIENTS, LINK, NODE1, NODE2, STATE_BYTES, VM, Lab, guest, lab_record
 
 TIMINGS = DEFAULT_PROFILE.timings
 SAN_SECONDS = STATE_BYTES / 125e6

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import LINK, MIGRATION, NODE1, NODE2, VM, Lab, guest, lab_record
 from hvgui.cluster.records.network import GIGABIT, GOODPUT_SHARE
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.tasks import MigrationResult, TaskState
@@ -21,6 +20,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine.metrics import migration_progress
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
+from tests.harness.engine.engine_world import LINK, MIGRATION, NODE1, NODE2, VM, Lab, guest, lab_record
 
 SETUP_SECONDS = PROFILES["2022"].timings.setup_seconds_of(2 * GIB)
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import violations
-from engine_world import NODE1, NODE2, NODE3, VM, Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, San, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -24,7 +22,9 @@ from hvgui.requests.network.cluster_networks import CutLink
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.sans import FailLun
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from storage_labs import LUN2, SAN, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.engine.chaos_labs import violations
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab
+from tests.harness.engine.storage_labs import LUN2, SAN, VOLUME1, VOLUME2, busy_guest, storage_record
 
 TODAY = PROFILES["2022"]
 TO_2 = MoveStorage(VM, volume=VOLUME2)

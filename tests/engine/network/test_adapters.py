@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, NODE1, VM, Lab, guest, lab_record
 from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vm_settings import Clients, VideoStream
 from hvgui.cluster.records.vms import VmState
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
 from hvgui.requests.vms.lifecycle import StartVm
+from tests.harness.engine.engine_world import CLIENTS, NODE1, VM, Lab, guest, lab_record
 
 WATCHED = Clients(video=VideoStream())
 LAB = VirtualSwitch("Lab", SwitchKind.INTERNAL)

@@ -5,12 +5,12 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import LINK, NODE1, NODE2, VM, Lab, guest, lab_record
 from hvgui.cluster.records.network import Network, NetworkRole
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.engine.metrics import metrics_sample
 from hvgui.requests.migration.live_migration import LiveMigrate
-from small_cluster import CLIENTS, MIGRATION
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
+from tests.harness.engine.engine_world import LINK, NODE1, NODE2, VM, Lab, guest, lab_record
 
 
 def _row(lab: Lab, node: int, network: int) -> int:

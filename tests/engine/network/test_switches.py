@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vm_settings import Clients, VideoStream
@@ -19,6 +18,7 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.membership import EvictNode
 from hvgui.requests.nodes.servers import RemoveServer
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 
 
 def names(cluster: Cluster) -> list[str]:

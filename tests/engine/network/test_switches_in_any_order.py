@@ -7,7 +7,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, Lab, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.cluster.records.vms import VmState
@@ -22,7 +21,8 @@ from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapte
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
-from long_form import short_or_long
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, Lab, guest, lab_record
+from tests.harness.long_form import short_or_long
 
 NAMES = st.sampled_from(("Clients", "Migration", "Lab", "VMs"))
 KINDS = st.sampled_from(SwitchKind)

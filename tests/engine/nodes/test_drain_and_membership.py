@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState, ServiceState
 from hvgui.cluster.records.storage import VirtualDisk
@@ -28,6 +26,8 @@ from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, HangClusterService, PowerOnNode
 from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import failover_lab, machine, node_states, vm_locations
 
 UP, DOWN, PAUSED, ISOLATED = NodeState.UP, NodeState.DOWN, NodeState.PAUSED, NodeState.ISOLATED
 

@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, guest, lab_record
-from failover_labs import failover_lab, node_states, vm_locations
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, DrainState, NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.settings import PlanState, PlanStep
@@ -25,6 +23,8 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.vms.lifecycle import ShutDownVm
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, guest, lab_record
+from tests.harness.engine.failover_labs import failover_lab, node_states, vm_locations
 
 UP = NodeState.UP
 

@@ -9,8 +9,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import failover_lab, node_states, vm_locations
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.settings import MaintenancePlan, NodeOutcome, PlanState, PlanStep, RepairWait, Unmovable
@@ -36,7 +34,9 @@ from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes, Upgr
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.storage.pool import SetRepairSpeed
 from hvgui.requests.vms.lifecycle import StartVm
-from pool_labs import pool_record
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import failover_lab, node_states, vm_locations
+from tests.harness.engine.pool_labs import pool_record
 
 DRAINING, INSTALLING, RESTARTING = PlanStep.DRAINING, PlanStep.INSTALLING, PlanStep.RESTARTING
 REPAIRING, RETURNING = PlanStep.REPAIRING, PlanStep.RETURNING

@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, Lab, guest
-from failover_labs import failover_lab, node_states, vm_locations
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -20,6 +18,8 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.nodes.failures import CrashNode, MisconfigureNode, PowerOnNode, SetNodeRight
 from hvgui.requests.nodes.membership import StartClusterService
 from hvgui.requests.vms.lifecycle import StartVm
+from tests.harness.engine.engine_world import NODE1, NODE2, Lab, guest
+from tests.harness.engine.failover_labs import failover_lab, node_states, vm_locations
 
 UP, DOWN, ISOLATED = NodeState.UP, NodeState.DOWN, NodeState.ISOLATED
 LAST = NodeId(2)

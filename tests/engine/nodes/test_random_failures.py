@@ -9,9 +9,6 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from chaos_labs import chaos_record, settle, violations
-from engine_world import Lab
-from failover_labs import failover_lab, node_states
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.events import EVENT_NUMBERS, Event, Level
 from hvgui.cluster.records.network import NetworkRole
@@ -51,7 +48,10 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNod
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, PresentLun, RestoreLun, RestorePath, RestoreSan
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from long_form import short_or_long
+from tests.harness.engine.chaos_labs import chaos_record, settle, violations
+from tests.harness.engine.engine_world import Lab
+from tests.harness.engine.failover_labs import failover_lab, node_states
+from tests.harness.long_form import short_or_long
 
 HOUR = 3600.0
 

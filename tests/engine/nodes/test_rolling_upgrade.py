@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -26,6 +25,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNod
 from hvgui.requests.storage.shared_volumes import CreateLun
 from hvgui.requests.vms.lifecycle import DeleteSavedState, ShutDownVm
 from hvgui.requests.vms.settings import UpdateVmVersion
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 
 
 def lab(profile: str = "2022") -> Lab:

@@ -8,8 +8,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import failover_lab, node_states
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
@@ -55,8 +53,10 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.sans import FailPath, RestorePath, SetPathSpeed
 from hvgui.requests.storage.shared_volumes import MoveCoordinator, TurnOffRedirectedAccess, TurnOnRedirectedAccess
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
-from long_form import short_or_long
-from storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import failover_lab, node_states
+from tests.harness.engine.storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.long_form import short_or_long
 
 SAN = SanId(0)
 HORIZON_SECONDS = 40.0

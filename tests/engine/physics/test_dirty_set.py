@@ -21,7 +21,7 @@ from hvgui.engine.physics.dirty_pages import (
     walk_from,
     wire_bytes,
 )
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 PAGE_WIRE_BYTES = 4104.0
 

@@ -14,7 +14,7 @@ from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
 from hvgui.cluster.values.units import GIB, MIB, PAGE_BYTES
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.precopy import LOG_PASSES, Precopy, Step, StepKind, StopReason
-from single_migration import Outcome, migrate_alone
+from tests.harness.engine.single_migration import Outcome, migrate_alone
 
 GIGABIT = 117e6
 TIMINGS = MigrationTimings()

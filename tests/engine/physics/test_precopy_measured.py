@@ -6,8 +6,8 @@ from functools import cache
 
 import pytest
 
-from measured_rows import MeasuredRow, measured_rows
-from single_migration import Outcome, migrate_alone
+from tests.harness.engine.measured_rows import MeasuredRow, measured_rows
+from tests.harness.engine.single_migration import Outcome, migrate_alone
 
 PHASES = 32
 ROWS = measured_rows()

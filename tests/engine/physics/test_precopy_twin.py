@@ -12,13 +12,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from bitmap_model import PAGE_WIRE_BYTES, BitmapModel, BitmapOutcome, PageWriter, migrate_bitmap
 from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
 from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
 from hvgui.cluster.values.units import PAGE_BYTES
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.precopy import LOOK_SECONDS, StepKind
-from single_migration import Outcome, migrate_alone
+from tests.harness.engine.bitmap_model import PAGE_WIRE_BYTES, BitmapModel, BitmapOutcome, PageWriter, migrate_bitmap
+from tests.harness.engine.single_migration import Outcome, migrate_alone
 
 BARE = MigrationTimings(
     setup_seconds=0.0,

@@ -10,7 +10,7 @@ import pytest
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.physics.migration_time import plan_quick
-from measured_rows import DATA
+from tests.harness.engine.measured_rows import DATA
 
 CACHED_READ_BYTES_PER_SECOND = 1.9e9
 DISK_READ_BYTES_PER_SECOND = 0.83e9

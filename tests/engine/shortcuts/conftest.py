@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from random_guests import equal_curves_once
+from tests.harness.engine.random_guests import equal_curves_once
 
 
 @pytest.fixture(autouse=True)

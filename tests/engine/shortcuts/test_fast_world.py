@@ -8,8 +8,6 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from chaos_run import HOUR, run, state_and_figures
-from every_request import ONE_OF_EACH
 from hvgui import Lab
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.metrics import metrics_sample
@@ -21,8 +19,10 @@ from hvgui.engine.shortcuts.fast_world import FastWorld
 from hvgui.engine.state.register import keep_vm
 from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.engine.storage.io import layout_of
-from random_guests import random_load
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.chaos_run import HOUR, run, state_and_figures
+from tests.harness.engine.random_guests import random_load
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 
 def _after(world: World, seconds: float) -> bytes:

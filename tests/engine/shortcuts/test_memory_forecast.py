@@ -7,7 +7,6 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from engine_world import guest
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
@@ -26,8 +25,9 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from memory_labs import assigned_mib, dynamic_guest, memory_lab, memory_record
-from random_guests import random_vm
+from tests.harness.engine.engine_world import guest
+from tests.harness.engine.memory_labs import assigned_mib, dynamic_guest, memory_lab, memory_record
+from tests.harness.engine.random_guests import random_vm
 
 CURVES = (
     LoadCurve(level=0.9, noise=0.02),

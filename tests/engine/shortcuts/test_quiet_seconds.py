@@ -13,8 +13,6 @@ import numpy as np
 import pytest
 from msgspec.structs import astuple
 
-from drawn_labs import POOL_SEEDS, SECONDS, SEEDS, drawn_lab
-from engine_world import guest
 from hvgui import Lab
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
@@ -28,7 +26,9 @@ from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder, World
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from memory_labs import dynamic_guest, memory_record
+from tests.harness.engine.drawn_labs import POOL_SEEDS, SECONDS, SEEDS, drawn_lab
+from tests.harness.engine.engine_world import guest
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 
 
 class Watcher(Recorder):

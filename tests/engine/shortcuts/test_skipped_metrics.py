@@ -6,7 +6,6 @@ import numpy as np
 import pytest
 from msgspec.structs import asdict, replace
 
-from drawn_labs import POOL_SEEDS, SECONDS, Script, drawn_lab
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.metrics import MetricsSample
@@ -16,7 +15,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import snapshot
 from hvgui.engine.state.world import Recorder, World
-from long_form import short_or_long
+from tests.harness.engine.drawn_labs import POOL_SEEDS, SECONDS, Script, drawn_lab
+from tests.harness.long_form import short_or_long
 
 
 class Sampler(Recorder):

@@ -10,7 +10,6 @@ from types import FrameType
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import chaos_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import BalancerLevel
 from hvgui.cluster.records.settings import MigrationSettings
@@ -29,6 +28,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.random_failures import StartChaos
+from tests.harness.engine.chaos_labs import chaos_record
 
 NODES, VMS = 6, 120
 

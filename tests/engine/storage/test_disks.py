@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, VM, Lab
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, PartitionStyle, Slot
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import Guest
@@ -41,7 +40,8 @@ from hvgui.requests.storage.guest_disks import (
 )
 from hvgui.requests.storage.sans import FailLun, FailPath
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
-from storage_labs import LUN1, LUN2, OWN, SAN, SPARE, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab
+from tests.harness.engine.storage_labs import LUN1, LUN2, OWN, SAN, SPARE, VOLUME1, VOLUME2, busy_guest, storage_record
 
 SCSI, IDE = Controller.SCSI, Controller.IDE
 FIRST: Slot = (SCSI, 0, 0)

@@ -20,7 +20,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.requests.migration.storage_migration import CancelStorageMigration
 from hvgui.requests.storage.disks import CancelAddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
-from places_with_space import FOLDERS, NAMES, free_in, inventory_with, lab_from, place_of_app
+from tests.harness.inventories.places_with_space import FOLDERS, NAMES, free_in, inventory_with, lab_from, place_of_app
 
 APP = VmId(0)
 

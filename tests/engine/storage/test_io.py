@@ -8,7 +8,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import LINK, NODE1, NODE2, VM, Lab, guest
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
@@ -24,9 +23,10 @@ from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.storage.sans import FailPath, FailSan, SetPathSpeed
 from hvgui.requests.storage.shared_volumes import TurnOnRedirectedAccess
 from hvgui.requests.vms.lifecycle import ResumeVm, SaveVm, StartVm
-from long_form import short_or_long
-from small_cluster import CLIENTS
-from storage_labs import OWN, SAN, SCSI, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.clusters.small_cluster import CLIENTS
+from tests.harness.engine.engine_world import LINK, NODE1, NODE2, VM, Lab, guest
+from tests.harness.engine.storage_labs import OWN, SAN, SCSI, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.long_form import short_or_long
 
 IO = 8192.0
 

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-import chaos_run
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import PlanState
@@ -31,7 +30,8 @@ from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.nodes.servers import NewServer
 from hvgui.requests.storage.pool import CreateVolume, FailDrive, ReplaceDrive, SetRepairSpeed
 from hvgui.simulation.errors import RefusedError
-from pool_labs import pool_record
+from tests.harness.engine import chaos_run
+from tests.harness.engine.pool_labs import pool_record
 
 
 def lab_of(nodes: int = 4, resiliency: Resiliency | None = None, vms: int = 8, **plan: Any) -> Lab:

@@ -12,7 +12,7 @@ from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Silent
 from hvgui.requests.nodes.servers import NewServer
-from pool_labs import pool_record
+from tests.harness.engine.pool_labs import pool_record
 
 
 def grown(lab: Lab, name: str) -> Lab:

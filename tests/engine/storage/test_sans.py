@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, STATE_BYTES, VM, Lab, guest
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -24,8 +23,9 @@ from hvgui.requests.network.cluster_networks import CutLink, RestoreLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm
-from small_cluster import CLIENTS, MIGRATION
-from storage_labs import LUN1, OWN, SAN, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, STATE_BYTES, VM, Lab, guest
+from tests.harness.engine.storage_labs import LUN1, OWN, SAN, VOLUME1, VOLUME2, busy_guest, storage_record
 
 TIMINGS = DEFAULT_PROFILE.timings
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, VM, Lab, guest
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -23,7 +22,8 @@ from hvgui.requests.storage.sans import FailLun, RestoreLun
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, ResumeVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from storage_labs import LUN1, LUN2, VOLUME2, busy_guest, storage_record
+from tests.harness.engine.engine_world import NODE1, VM, Lab, guest
+from tests.harness.engine.storage_labs import LUN1, LUN2, VOLUME2, busy_guest, storage_record
 
 SECOND = VmId(1)
 NEW = NewDisk(DiskKind.DYNAMIC, "Quorum", 10 * GIB, VOLUME2, shared=True)

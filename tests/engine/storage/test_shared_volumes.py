@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, STATE_BYTES, VM, Lab
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk, VolumeState
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
@@ -34,7 +33,8 @@ from hvgui.requests.storage.shared_volumes import (
     TurnOnRedirectedAccess,
 )
 from hvgui.requests.vms.lifecycle import StartVm
-from storage_labs import LUN1, OWN, SAN, SPARE, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, STATE_BYTES, VM, Lab
+from tests.harness.engine.storage_labs import LUN1, OWN, SAN, SPARE, VOLUME1, VOLUME2, busy_guest, storage_record
 
 TIMINGS = DEFAULT_PROFILE.timings
 

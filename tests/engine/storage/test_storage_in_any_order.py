@@ -9,7 +9,6 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 from msgspec.structs import replace
 
-from engine_world import Lab
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.consistency import inconsistencies
@@ -39,9 +38,10 @@ from hvgui.requests.storage.shared_volumes import (
     TurnOnRedirectedAccess,
 )
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
-from long_form import short_or_long
-from small_cluster import CLIENTS, MIGRATION
-from storage_labs import OWN, SAN, VOLUME2, busy_guest, storage_record
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
+from tests.harness.engine.engine_world import Lab
+from tests.harness.engine.storage_labs import OWN, SAN, VOLUME2, busy_guest, storage_record
+from tests.harness.long_form import short_or_long
 
 VMS = st.integers(0, 3).map(VmId)
 NODES = st.integers(0, 2).map(NodeId)

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.requests.storage.pool import CreateVolume
-from powershell_checker import check_powershell
+from tests.harness.powershell.checker import check_powershell
 
 SCENARIO = """
 profile = "2025"

@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, VM, guest
-from failover_labs import failover_lab
 from hvgui.cluster.records.vm_settings import AutomaticActions, IntegrationService, StartAction, StopAction
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
@@ -14,6 +12,8 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.settings import SetAutomaticActions
+from tests.harness.engine.engine_world import NODE1, VM, guest
+from tests.harness.engine.failover_labs import failover_lab
 
 ALONE = replace(guest(0), highly_available=False)
 

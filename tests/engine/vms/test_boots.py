@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, Lab, guest, lab_record
-from failover_labs import PATIENT
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import SanId, VmId
@@ -15,6 +13,8 @@ from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
+from tests.harness.engine.engine_world import NODE1, NODE2, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import PATIENT
 
 VMS = 40
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -16,7 +15,8 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CancelImport
-from memory_labs import MemoryLab
+from tests.harness.engine.engine_world import guest, lab_record
+from tests.harness.engine.memory_labs import MemoryLab
 
 NODE1, NODE2 = NodeId(0), NodeId(1)
 WISH = NewVm(name="WEB09", guid="00000000-0000-4000-8000-00000000c0de", node=NODE1, volume=VolumeId(0))

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
-from failover_labs import failover_lab
 from hvgui.cluster.records.vm_settings import DvdImage
 from hvgui.cluster.records.vms import VmState
 from hvgui.requests.core.problems import blockers
@@ -14,6 +12,8 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.settings import SetDvdDrive
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
+from tests.harness.engine.failover_labs import failover_lab
 
 LOCAL = "C:\\ISO\\setup.iso"
 

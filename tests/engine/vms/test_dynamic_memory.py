@@ -11,7 +11,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import NODE2
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vm_settings import Guest, ReportedMemoryStatus
@@ -32,8 +31,8 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from long_form import short_or_long
-from memory_labs import (
+from tests.harness.engine.engine_world import NODE2
+from tests.harness.engine.memory_labs import (
     SP1,
     MemoryLab,
     assigned_mib,
@@ -44,6 +43,7 @@ from memory_labs import (
     memory_record,
     now_seconds,
 )
+from tests.harness.long_form import short_or_long
 
 
 def test_vm_gets_its_demand_plus_buffer() -> None:

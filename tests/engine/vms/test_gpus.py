@@ -9,7 +9,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import TaskKind
@@ -33,6 +32,7 @@ from hvgui.requests.vms.gpus import AssignDevice, SetGpus
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.settings import SetAutomaticActions
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
 
 OTHER = VmId(1)
 WHOLE, PART = DeviceKind.ASSIGNED, DeviceKind.PARTITION

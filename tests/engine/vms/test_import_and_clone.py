@@ -9,7 +9,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, Lab
 from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, content_mark
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vm_settings import (
@@ -42,8 +41,9 @@ from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CancelImport, CloneVm, Generalise, ImportVm, RecordExport, SetTemplate
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
-from long_form import short_or_long
-from storage_labs import OWN, SPARE, VOLUME1, VOLUME2, busy_guest, disk, storage_record
+from tests.harness.engine.engine_world import CLIENTS, Lab
+from tests.harness.engine.storage_labs import OWN, SPARE, VOLUME1, VOLUME2, busy_guest, disk, storage_record
+from tests.harness.long_form import short_or_long
 
 ORIGINAL, COPY = VmId(0), VmId(1)
 NODE1, NODE2 = NodeId(0), NodeId(1)

@@ -6,7 +6,6 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, LINK, MIGRATION, NODE1, NODE2, STATE_BYTES, VM, Lab, guest, lab_record
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.tasks import Phase, TaskState
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve, MemoryRegion, VideoStream
@@ -31,6 +30,18 @@ from hvgui.requests.vms.lifecycle import (
     TurnOffVm,
 )
 from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
+from tests.harness.engine.engine_world import (
+    CLIENTS,
+    LINK,
+    MIGRATION,
+    NODE1,
+    NODE2,
+    STATE_BYTES,
+    VM,
+    Lab,
+    guest,
+    lab_record,
+)
 
 TIMINGS = DEFAULT_PROFILE.timings
 

@@ -11,7 +11,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import Guest, LoadCurve, Scheduling
 from hvgui.cluster.records.vms import VirtualMachine
@@ -27,6 +26,7 @@ from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import InstallIntegrationServices
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
 
 AS_USUAL = Scheduling()
 SMALL = Processor(sockets=1, cores_per_socket=2, threads_per_core=1)

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from engine_world import VM, Lab, guest, lab_record
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.vms import VmState, computer_name_of
 from hvgui.cluster.releases.profiles import PROFILES
@@ -16,6 +15,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
+from tests.harness.engine.engine_world import VM, Lab, guest, lab_record
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import VM, Lab, guest, lab_record
 from hvgui.cluster.records.vms import VmState
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.settings import MAX_TAGS, ChangeTags
+from tests.harness.engine.engine_world import VM, Lab, guest, lab_record
 
 
 @pytest.fixture

@@ -12,9 +12,6 @@ from typing import get_args
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import settle, violations
-from engine_world import NODE1, NODE2, VM, Lab, guest
-from failover_labs import PATIENT
 from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, VirtualDisk
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
@@ -38,7 +35,10 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
-from storage_labs import storage_record
+from tests.harness.engine.chaos_labs import settle, violations
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, Lab, guest
+from tests.harness.engine.failover_labs import PATIENT
+from tests.harness.engine.storage_labs import storage_record
 
 SHARED = (VmId(1), VmId(2))
 FIXED = NewDisk(DiskKind.FIXED, "data", 10 * GIB, volume=VolumeId(0))

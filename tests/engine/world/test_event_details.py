@@ -6,8 +6,6 @@ import random
 
 import pytest
 
-from chaos_labs import chaos_record, pool_chaos_record
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.values.units import NANOSECONDS
@@ -16,6 +14,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
 from hvgui.lab.messages.old_events import longer_names, mentions
 from hvgui.requests.nodes.random_failures import StartChaos
+from tests.harness.engine.chaos_labs import chaos_record, pool_chaos_record
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 QUOTING = ("request-refused", "server-came")
 """Their messages quote advice or a description, which can name objects that the event isn't about."""

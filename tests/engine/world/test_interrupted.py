@@ -11,11 +11,6 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import settle, violations
-from chaos_run import HOUR, run
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
-from expected_running import ExpectedRunning
-from failover_labs import PATIENT, failover_lab, machine
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
 from hvgui.cluster.records.vms import Priority, VmState
@@ -37,7 +32,12 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from long_form import short_or_long
+from tests.harness.engine.chaos_labs import settle, violations
+from tests.harness.engine.chaos_run import HOUR, run
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
+from tests.harness.engine.expected_running import ExpectedRunning
+from tests.harness.engine.failover_labs import PATIENT, failover_lab, machine
+from tests.harness.long_form import short_or_long
 
 SAN, OWN = SanId(0), LunId(1)
 BEGUN: dict[str, tuple[Request, ...]] = {

@@ -9,8 +9,6 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
-from failover_labs import failover_lab
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import KEPT, Operation, Operations, TaskState
 from hvgui.cluster.records.vms import Priority, VmState
@@ -30,8 +28,10 @@ from hvgui.requests.storage.sans import FailPath
 from hvgui.requests.storage.shared_volumes import MoveCoordinator, MoveLun, TakeVolumeOffline, TurnOnMaintenance
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
-from snapshot_labs import R2, TODAY, snapshot_lab, take_snapshot
-from storage_labs import SAN, SPARE, VOLUME1, busy_guest, storage_record
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
+from tests.harness.engine.failover_labs import failover_lab
+from tests.harness.engine.snapshot_labs import R2, TODAY, snapshot_lab, take_snapshot
+from tests.harness.engine.storage_labs import SAN, SPARE, VOLUME1, busy_guest, storage_record
 
 
 def start_operation(lab: Lab, request: Request) -> Callable[[], Operation]:

@@ -7,7 +7,7 @@ import pytest
 from hvgui.cluster.records.tasks import Operation, Operations
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import is_quiet
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 
 @pytest.mark.parametrize(("request_name", "quiet"), [("start-cluster", False), ("power-on-node", True)])

@@ -14,7 +14,7 @@ import pytest
 
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.run import advance_to
-from mass_events import CASES, CaseRun, lab_of, run_case
+from tests.harness.engine.mass_events import CASES, CaseRun, lab_of, run_case
 
 pytestmark = pytest.mark.thorough
 

@@ -14,8 +14,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, VM, guest
-from every_request import ONE_OF_EACH
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse
 from hvgui.cluster.records.tasks import TaskKind
@@ -44,7 +42,9 @@ from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
-from storage_labs import LUN1, LUN2, SPARE, VOLUME1, VOLUME2, disk, storage_record
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, guest
+from tests.harness.engine.storage_labs import LUN1, LUN2, SPARE, VOLUME1, VOLUME2, disk, storage_record
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 SEED = int(os.environ.get("HVGUI_TEST_SEED", "1"))
 SIZE = 512 * MIB

@@ -11,7 +11,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, Lab, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Task, TaskState
@@ -40,9 +39,10 @@ from hvgui.requests.network.cluster_networks import CutLink, RestoreLink, SetLin
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from long_form import short_or_long
-from memory_labs import dynamic_guest, memory_lab
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, Lab, guest, lab_record
+from tests.harness.engine.memory_labs import dynamic_guest, memory_lab
+from tests.harness.long_form import short_or_long
 
 HORIZON_SECONDS = 40.0
 _CURVES = (

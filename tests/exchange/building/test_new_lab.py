@@ -23,7 +23,7 @@ from hvgui.cluster.rules.vms.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.lab_plan import ARTICLE, LARGER, LabPlan, NetworkPlan, PlanPart, VmGroup, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster, layout_of, plan_problems
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 NETWORKS = st.lists(
     st.builds(

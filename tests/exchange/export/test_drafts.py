@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from first_lab import first_lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm, is_draft
+from tests.harness.clusters.first_lab import first_lab
 
 ONE_THAT_STOPS = """
 import sys

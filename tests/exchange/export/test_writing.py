@@ -24,8 +24,8 @@ from hvgui.exchange.vhd.checking import check_disk
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
 from hvgui.exchange.vhd.image import describe_disk
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
-from memory_labs import MemoryLab
-from storage_labs import OWN, VOLUME1, busy_guest, storage_record
+from tests.harness.engine.memory_labs import MemoryLab
+from tests.harness.engine.storage_labs import OWN, VOLUME1, busy_guest, storage_record
 
 VM = VmId(0)
 

@@ -12,9 +12,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from import_checks import check_import, state_of
-from import_fuzzing import HARMS, copy_folder, corrupt_folder, intact_folders
-from long_form import short_or_long
+from tests.harness.files.import_checks import check_import, state_of
+from tests.harness.files.import_fuzzing import HARMS, copy_folder, corrupt_folder, intact_folders
+from tests.harness.long_form import short_or_long
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSIX has them")
 

@@ -16,9 +16,9 @@ from hvgui.exchange.imports.found_vms import ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.requests.vms.import_and_clone import ImportVm
-from import_folders import hyper_v_export
-from import_labs import NEW_ID, vm_named
-from runbook_labs import record_of
+from tests.harness.files.import_folders import hyper_v_export
+from tests.harness.request_cases.import_labs import NEW_ID, vm_named
+from tests.harness.runbooks.runbook_labs import record_of
 
 USUAL = "Virtual Hard Disks"
 

@@ -23,10 +23,10 @@ from hvgui.exchange.vhd.edits import convert
 from hvgui.exchange.vhd.image import open_image
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from import_folders import VM, exported, stopped_vm
-from large_files import resize
-from memory_labs import MemoryLab
-from storage_labs import OWN, VOLUME1, storage_record
+from tests.harness.engine.memory_labs import MemoryLab
+from tests.harness.engine.storage_labs import OWN, VOLUME1, storage_record
+from tests.harness.files.import_folders import VM, exported, stopped_vm
+from tests.harness.files.large_files import resize
 
 QEMU = shutil.which("qemu-img")
 

@@ -9,7 +9,7 @@ import pytest
 from hvgui.cli import main
 from hvgui.exchange.export.configuration import IDE
 from hvgui.exchange.imports.scanning import scan_for_vms
-from import_folders import exp_text, ovf_text
+from tests.harness.files.import_folders import exp_text, ovf_text
 
 _UNKNOWN = "_09bbc919-0000-4000-8000-000000000001_"
 

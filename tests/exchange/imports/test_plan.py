@@ -11,7 +11,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
 from hvgui.cluster.records.snapshots import HeldSettings, Snapshot
@@ -36,10 +35,19 @@ from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.image import open_image
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
-from import_folders import VM, exported, hyper_v_export, ovf_text, stopped_vm, with_vm, world_with_snapshots
-from long_form import short_or_long
-from memory_labs import MemoryLab
-from storage_labs import OWN, VOLUME1, VOLUME2, storage_record
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION
+from tests.harness.engine.memory_labs import MemoryLab
+from tests.harness.engine.storage_labs import OWN, VOLUME1, VOLUME2, storage_record
+from tests.harness.files.import_folders import (
+    VM,
+    exported,
+    hyper_v_export,
+    ovf_text,
+    stopped_vm,
+    with_vm,
+    world_with_snapshots,
+)
+from tests.harness.long_form import short_or_long
 
 NODE1, NODE2 = NodeId(0), NodeId(1)
 GUID = str(uuid.UUID(int=0xC0FFEE))

@@ -22,7 +22,7 @@ from hvgui.exchange.vhd.checking import check_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
 from hvgui.requests.core.problems import blockers
-from import_folders import tar_of
+from tests.harness.files.import_folders import tar_of
 
 FILES = Path(__file__).parents[2] / "data" / "files"
 IDE_00: Slot = (Controller.IDE, 0, 0)

@@ -18,8 +18,17 @@ from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
 from hvgui.requests.core.problems import Severity, blockers
-from import_folders import VM, exp_export, exported, hyper_v_export, hyper_v_xml, ovf_text, tar_of, world_with_snapshots
-from large_files import resize
+from tests.harness.files.import_folders import (
+    VM,
+    exp_export,
+    exported,
+    hyper_v_export,
+    hyper_v_xml,
+    ovf_text,
+    tar_of,
+    world_with_snapshots,
+)
+from tests.harness.files.large_files import resize
 
 
 def only_vm(found: ScanResult) -> FoundVm:

@@ -23,7 +23,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.imports.found_vms import invalid_values
-from import_folders import VM, stopped_vm, world_with_snapshots
+from tests.harness.files.import_folders import VM, stopped_vm, world_with_snapshots
 
 WHOLE = stopped_vm()
 NAN, ENDLESS = float("nan"), float("inf")

@@ -23,9 +23,9 @@ from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
 from hvgui.requests.core.problems import blockers
-from large_files import resize
-from small_cluster import small_record
-from vmcx_files import Tree, write_vmcx
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.files.large_files import resize
+from tests.harness.files.vmcx_files import Tree, write_vmcx
 
 GUID, CHECKPOINT = "22222222-0000-4000-8000-000000000002", "33333333-0000-4000-8000-000000000003"
 

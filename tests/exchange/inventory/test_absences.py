@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import Json, cluster_of, collected_by
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.exchange.inventory.format.properties import Absence, properties
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from realistic_inventory import realistic_inventory
+from tests.harness.inventories.collected_inventories import Json, cluster_of, collected_by
+from tests.harness.inventories.realistic_inventory import realistic_inventory
 
 SECTIONS = ("nodes", "hosts", "vms", "groups", "resources", "sharedVolumes")
 ASKED_OF_EACH = [

@@ -9,8 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import sound_inventory, without_a_row
-from collector_runs import COLLECTOR, MOCKS, needs_powershell, run
 from hvgui.cli import main
 from hvgui.cli.commands import inventory as inventory_command
 from hvgui.cluster.cluster import Cluster
@@ -22,6 +20,8 @@ from hvgui.exchange.inventory.access import barrier_sentences
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.collector import script_error
 from hvgui.exchange.inventory.reading import read_inventory
+from tests.harness.inventories.collected_inventories import sound_inventory, without_a_row
+from tests.harness.inventories.collector_runs import COLLECTOR, MOCKS, needs_powershell, run
 
 CURES = {
     AccessBarrier.DENIED: "runas /netonly",

@@ -7,7 +7,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from every_request import ONE_OF_EACH
 from hvgui.cluster.records.balancing import LoadWatch, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import Priority, UnreadMemory, VmState
@@ -22,8 +21,9 @@ from hvgui.engine.state.world import Silent
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.comparing.changes import changes_between
 from hvgui.lab.importing.read_again import with_lab_settings
-from site_labs import SOUTH, stored, two_sites
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.site_labs import SOUTH, stored, two_sites
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 BEFORE = sample("small-business")
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from collector_runs import COLLECTOR, MOCKS, module, needs_powershell, run
+from tests.harness.inventories.collector_runs import COLLECTOR, MOCKS, module, needs_powershell, run
 
 pytestmark = [needs_powershell, pytest.mark.thorough]
 ONLY_FULL_NAMES = """

@@ -11,7 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from collector_runs import COLLECTOR, needs_powershell, run_with
+from tests.harness.inventories.collector_runs import COLLECTOR, needs_powershell, run_with
 
 pytestmark = needs_powershell
 SCRIPT = COLLECTOR.read_text(encoding="ascii")

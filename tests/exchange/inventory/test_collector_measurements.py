@@ -10,13 +10,21 @@ from typing import Any
 
 import pytest
 
-from collected_inventories import without_a_row
-from collector_runs import COLLECTOR, MEASURED_MOCKS, MOCKS, module, needs_powershell, run, run_with
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.requests.core.cmdlet_modules import MODULES
+from tests.harness.inventories.collected_inventories import without_a_row
+from tests.harness.inventories.collector_runs import (
+    COLLECTOR,
+    MEASURED_MOCKS,
+    MOCKS,
+    module,
+    needs_powershell,
+    run,
+    run_with,
+)
 
 pytestmark = needs_powershell
 GERMAN = "[cultureinfo]::CurrentCulture = [cultureinfo]::CurrentUICulture = 'de-DE'"

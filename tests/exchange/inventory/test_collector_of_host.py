@@ -8,12 +8,12 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from collected_inventories import without_a_row
-from collector_runs import COLLECTOR, needs_powershell, run
-from host_mocks import HOST_MOCKS, host_modules, host_variables, protocols_used
 from hvgui.cluster.records.gaps import GapCause
 from hvgui.exchange.inventory.collector import ReadingObstacle, script_error
-from one_host import desktop, host_record, server
+from tests.harness.inventories.collected_inventories import without_a_row
+from tests.harness.inventories.collector_runs import COLLECTOR, needs_powershell, run
+from tests.harness.inventories.one_host import desktop, host_record, server
+from tests.harness.powershell.host_mocks import HOST_MOCKS, host_modules, host_variables, protocols_used
 
 Json = dict[str, Any]
 in_powershell = [pytest.mark.thorough, needs_powershell]

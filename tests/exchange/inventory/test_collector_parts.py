@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import without_a_row
-from collector_runs import needs_powershell
-from counted_cluster import FIRST_VM, CountedCluster
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, PartKind
 from hvgui.real_cluster.powershell.full_reading_plan import collected_inventory
+from tests.harness.inventories.collected_inventories import without_a_row
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.real_cluster.counted_cluster import FIRST_VM, CountedCluster
 
 pytestmark = needs_powershell
 IN_PARTS = CollectorOptions(0, in_parts=True)

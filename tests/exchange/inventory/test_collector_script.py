@@ -10,8 +10,6 @@ from typing import Any
 
 import pytest
 
-from collected_inventories import without_a_row
-from collector_runs import COLLECTOR, MOCKS, module, needs_powershell, run
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.records.gaps import BadState
@@ -27,8 +25,10 @@ from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION, read_inventory
-from powershell_checker import check_powershell
-from powershell_releases import WINDOWS
+from tests.harness.inventories.collected_inventories import without_a_row
+from tests.harness.inventories.collector_runs import COLLECTOR, MOCKS, module, needs_powershell, run
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.powershell.releases import WINDOWS
 
 SCRIPT = COLLECTOR.read_text(encoding="ascii")
 OTHERS = {

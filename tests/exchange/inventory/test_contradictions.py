@@ -10,9 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import Json
-from contradictions import DOUBTS, FAULTS, HARMLESS, complete
-from dormant_conditions import Change, both, setting
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import GapCause
@@ -24,6 +21,9 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
+from tests.harness.inventories.collected_inventories import Json
+from tests.harness.inventories.contradictions import DOUBTS, FAULTS, HARMLESS, complete
+from tests.harness.inventories.dormant_conditions import Change, both, setting
 
 
 def read(change: Change, *, has_pool: bool = False) -> ImportedInventory:

@@ -43,7 +43,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
-from read_in_full import Json, full_inventory, imported, vm_in
+from tests.harness.inventories.read_in_full import Json, full_inventory, imported, vm_in
 
 OAK, ELM, YEW = map(NodeId, range(3))
 BIG, WEB, DYN, IDLE = map(VmId, range(4))

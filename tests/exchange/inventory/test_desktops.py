@@ -18,7 +18,7 @@ from hvgui.lab.health.check import first_look
 from hvgui.lab.importing.polled_memory import with_polled_memory
 from hvgui.requests.core.problems import NOT_READ
 from hvgui.requests.vms.lifecycle import StartVm
-from one_host import desktop, host_file, host_record, server
+from tests.harness.inventories.one_host import desktop, host_file, host_record, server
 
 Json = dict[str, Any]
 

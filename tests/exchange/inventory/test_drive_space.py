@@ -13,7 +13,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_storage
 from hvgui.exchange.inventory.writing import inventory_of
-from places_with_space import FOLDERS, SIZE_BYTES, inventory_with, lab_from, place_of_app
+from tests.harness.inventories.places_with_space import FOLDERS, SIZE_BYTES, inventory_with, lab_from, place_of_app
 
 NODE = NodeId(0)
 

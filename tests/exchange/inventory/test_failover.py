@@ -23,7 +23,7 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of, write_inventory
-from site_labs import SOUTH, stored, two_sites
+from tests.harness.engine.site_labs import SOUTH, stored, two_sites
 
 SHARE = "\\\\fs\\witness"
 

@@ -16,7 +16,7 @@ from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 DATA = Path(__file__).parents[1] / "data"
 FILES = sorted(DATA.glob("*.json"))

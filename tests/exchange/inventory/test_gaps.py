@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from collected_inventories import GIB, Json, cluster_of, collected_by, sound_inventory
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, FactGaps, GapCause, Question, Topic
@@ -29,7 +28,8 @@ from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.nodes.corrections import CorrectNodeMemory, CorrectNodeProcessors
 from hvgui.requests.vms.corrections import CorrectVmSize
 from hvgui.requests.vms.lifecycle import StartVm
-from less_knowledge import FAILURES, OMISSIONS, with_less_knowledge
+from tests.harness.inventories.collected_inventories import GIB, Json, cluster_of, collected_by, sound_inventory
+from tests.harness.inventories.less_knowledge import FAILURES, OMISSIONS, with_less_knowledge
 
 FAILOVER, DRAIN, QUORUM, STORAGE, SITE, SPACE = QUESTIONS_OF_CLUSTER
 CUTS = dict(with_less_knowledge(sound_inventory()))

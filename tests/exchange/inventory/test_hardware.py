@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import cluster_of, collected_by, without_a_row
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
@@ -22,7 +21,13 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.comparing.change_words import change_words
 from hvgui.exchange.inventory.comparing.facts import facts_of
 from hvgui.exchange.inventory.writing import inventory_of
-from realistic_inventory import host_entry, realistic_inventory, vm_entry, write_realistic_inventory
+from tests.harness.inventories.collected_inventories import cluster_of, collected_by, without_a_row
+from tests.harness.inventories.realistic_inventory import (
+    host_entry,
+    realistic_inventory,
+    vm_entry,
+    write_realistic_inventory,
+)
 
 
 def named(cluster: Cluster, name: str) -> VirtualMachine:

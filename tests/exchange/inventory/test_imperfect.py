@@ -12,14 +12,14 @@ from made_up.loads import vm_load
 from made_up.measurements import history, migration_events, samples
 from made_up.sections import inventory
 
-from engine_world import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.requests.checks.disk_plan import NewDisk, folder, free_disk_name
-from imperfect_inventories import imperfect_readings
+from tests.harness.engine.engine_world import Lab
+from tests.harness.inventories.imperfect_inventories import imperfect_readings
 
 MONDAY_MORNING = datetime(2026, 3, 2, 10, 30, tzinfo=UTC)
 

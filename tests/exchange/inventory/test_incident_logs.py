@@ -18,8 +18,8 @@ from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.incidents.from_logs.account import account_of_logs
-from scripted_cluster import small_record
-from seeded_nights import SeededNight
+from tests.harness.answers.seeded_nights import SeededNight
+from tests.harness.real_cluster.scripted_cluster import small_record
 
 RECORD = small_record()
 LOST = WindowsEvent(7, 5_000, EventProvider.CLUSTER, 1135, ("HV02",), 1, 2)

@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 import hvgui
-from engine_world import NODE1, NODE2, Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import IntegrationService
@@ -31,7 +30,8 @@ from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot
-from runbook_labs import ALONE_OFF, OFF, record_of
+from tests.harness.engine.engine_world import NODE1, NODE2, Lab
+from tests.harness.runbooks.runbook_labs import ALONE_OFF, OFF, record_of
 
 FOLDER = "C:\\ClusterStorage\\Volume1\\VM1"
 

@@ -21,7 +21,16 @@ from hvgui.exchange.inventory.history.loads import OLD_MEANING
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.requests.verdicts.node_statements import usual_cpu_shares
-from measured_inventories import SATURDAY_22, findings_with, guid, imported, inventory, on_saturday_night, vm, week
+from tests.harness.inventories.measured_inventories import (
+    SATURDAY_22,
+    findings_with,
+    guid,
+    imported,
+    inventory,
+    on_saturday_night,
+    vm,
+    week,
+)
 
 DATA = Path(__file__).parents[2] / "data" / "inventories"
 DYNAMIC = {"DynamicMemoryEnabled": True, "MemoryStartup": 2 * GIB, "MemoryMaximum": 64 * GIB}

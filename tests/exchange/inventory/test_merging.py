@@ -6,8 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import sound_inventory
-from followed_failures import settings_of
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
@@ -21,8 +19,10 @@ from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.powershell_json import as_datetime
 from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
-from less_knowledge import FAILURES
-from realistic_inventory import host_entry, realistic_inventory, vm_entry
+from tests.harness.inventories.collected_inventories import sound_inventory
+from tests.harness.inventories.less_knowledge import FAILURES
+from tests.harness.inventories.realistic_inventory import host_entry, realistic_inventory, vm_entry
+from tests.harness.real_cluster.followed_failures import settings_of
 
 
 def later(inventory, failure="", hours=1):

@@ -9,7 +9,7 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.night_logs import NightLogs
 from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
-from measured_inventories import READ_AT, imported, inventory, migration, vm
+from tests.harness.inventories.measured_inventories import READ_AT, imported, inventory, migration, vm
 
 
 def test_both_leave_out_migrations_that_a_wrong_clock_has_logged(tmp_path: Path) -> None:

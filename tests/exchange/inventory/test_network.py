@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, NODE1, NODE2, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
@@ -21,6 +20,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of, write_inventory
 from hvgui.requests.network.switches import SetSwitch
+from tests.harness.engine.engine_world import CLIENTS, NODE1, NODE2, guest, lab_record
 
 LAB = VirtualSwitch("Lab", SwitchKind.PRIVATE, nodes=(NODE1,))
 TEAM = VirtualSwitch("VMs", network=CLIENTS, nodes=(NODE2,), team=("NIC 1", "NIC 2"), host_vlan=30)

@@ -16,8 +16,8 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.measurements.patch_times import install_time
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import read_inventory
-from logged_nights import CAU, CLUSTER, DAY, KERNEL, NIGHT, UPDATES, Logs
-from measured_inventories import inventory, vm
+from tests.harness.inventories.logged_nights import CAU, CLUSTER, DAY, KERNEL, NIGHT, UPDATES, Logs
+from tests.harness.inventories.measured_inventories import inventory, vm
 
 USUAL = [("drain", 2), ("install", 30), ("restart", 8), ("move-back", 2)]
 POOL = {"cluster": {"Name": "C", "ClusterFunctionalLevel": 11, "S2DEnabled": True}}

@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import DriveState, Health, Media, Repair, RepairSpeed, Resiliency
@@ -25,7 +24,8 @@ from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.requests.verdicts.assessment import assess
-from pool_labs import pool_record
+from tests.harness.engine.engine_world import NODE1, NODE2, Lab
+from tests.harness.engine.pool_labs import pool_record
 
 Change = Callable[[Any], object]
 SECTIONS = ("storagePool", "physicalDisks", "virtualDisks", "storageJobs")

@@ -8,11 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import collected_by, sound_inventory, without_a_row
-from collector_runs import COLLECTOR
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.exchange.inventory.format.properties import Absence, failed_queries, properties
-from less_knowledge import FAILURES
+from tests.harness.inventories.collected_inventories import collected_by, sound_inventory, without_a_row
+from tests.harness.inventories.collector_runs import COLLECTOR
+from tests.harness.inventories.less_knowledge import FAILURES
 
 SCRIPT = COLLECTOR.read_text(encoding="utf-8")
 OF_THE_COLLECTOR = {path for path, row in properties().items() if not row.by_hand}

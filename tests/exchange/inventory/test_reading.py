@@ -19,7 +19,7 @@ from hvgui.exchange.inventory.format import powershell_json
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
-from large_files import resize
+from tests.harness.files.large_files import resize
 
 DATA = Path(__file__).parents[1] / "data"
 

@@ -9,7 +9,6 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import Installation, InstallationOption, NodeState
@@ -30,6 +29,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import write_inventory
+from tests.harness.clusters.first_lab import first_lab
 
 
 def round_trip(record: ClusterRecord, folder: Path) -> ClusterRecord:

@@ -12,7 +12,7 @@ import pytest
 import tree_sitter
 import tree_sitter_powershell
 
-from collector_runs import COLLECTOR
+from tests.harness.inventories.collector_runs import COLLECTOR
 
 SCRIPTS = {path.stem: path.read_text(encoding="ascii") for path in COLLECTOR.parent.glob("*.ps1")}
 LOOPS = {

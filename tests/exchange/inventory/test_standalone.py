@@ -23,7 +23,7 @@ from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.incidents.imported_logs import logged_account
-from one_host import desktop, half_read, host_file, host_record, server
+from tests.harness.inventories.one_host import desktop, half_read, host_file, host_record, server
 
 Json = dict[str, Any]
 

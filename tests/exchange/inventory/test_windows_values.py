@@ -25,8 +25,8 @@ from hvgui.requests.failover.affinity import SetAffinityRule
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from read_in_full import full_inventory, imported
-from withheld_facts import BYSTANDER, RUNNING_VM, SOURCE, TARGET, cluster_of, sound_inventory
+from tests.harness.inventories.read_in_full import full_inventory, imported
+from tests.harness.inventories.withheld_facts import BYSTANDER, RUNNING_VM, SOURCE, TARGET, cluster_of, sound_inventory
 
 Json = dict[str, Any]
 SHOP = VmId(0)

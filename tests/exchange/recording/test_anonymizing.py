@@ -21,7 +21,7 @@ from hvgui.exchange.recording.rows import RowKind, unsealed
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepCause, StepEnd, StepGoal
 from hvgui.lab.importing.inventory import import_inventory
-from recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record
+from tests.harness.real_cluster.recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record
 
 GONE = "5ec2e700-0000-4000-8000-000000000001"
 

@@ -20,7 +20,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import RowKind, unsealed
 from hvgui.exchange.recording.source import ReadingOrigin
-from recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, record, states
+from tests.harness.real_cluster.recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, record, states
 
 WRITER = """
 import os, sys

@@ -18,7 +18,7 @@ from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rows import RowKind
 from hvgui.exchange.recording.source import ReadingOrigin
-from recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, record, states
+from tests.harness.real_cluster.recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, record, states
 
 MINUTE_MS = 60_000
 ERRORS = MeasuredLoads(0.004, 0.004, 0.004, 0.004, 0.016, 0.002, 0.002, 0.032, 0.032)

@@ -18,7 +18,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import VERSION, Row, RowKind, insert
 from hvgui.exchange.recording.source import ReadingOrigin
-from recorded_clusters import DAY_MS, MadeUpReadings
+from tests.harness.real_cluster.recorded_clusters import DAY_MS, MadeUpReadings
 
 KEPT = Path(__file__).parents[2] / "data" / "recordings" / "0.5"
 FACTS = json.loads((KEPT / "facts.json").read_bytes())

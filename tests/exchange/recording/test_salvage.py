@@ -14,8 +14,15 @@ from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rows import PAGE_BYTES, VERSION, RowKind
 from hvgui.exchange.recording.source import ReadingOrigin
-from long_form import short_or_long
-from recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record, record, states
+from tests.harness.long_form import short_or_long
+from tests.harness.real_cluster.recorded_clusters import (
+    HOUR_MS,
+    START_MS,
+    MadeUpReadings,
+    cluster_record,
+    record,
+    states,
+)
 
 ORIGIN = ReadingOrigin("CLUSTER1", is_practice=True)
 DAMAGED = "damaged.hvrec is damaged or incomplete. The parts that can't be read were skipped."

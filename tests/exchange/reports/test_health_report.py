@@ -7,8 +7,6 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from ailing_cluster import ailing_inventory
-from html_page import HtmlPage
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
@@ -24,7 +22,9 @@ from hvgui.requests.health.report import (
     RealFinding,
     SinceLine,
 )
-from small_cluster import small_record
+from tests.harness.clusters.ailing_cluster import ailing_inventory
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.files.html_page import HtmlPage
 
 NAME = "<i>x</i> & {{ 1 }}"
 

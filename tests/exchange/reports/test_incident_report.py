@@ -8,7 +8,6 @@ from itertools import combinations
 import pytest
 from msgspec.structs import replace
 
-from html_page import HtmlPage
 from hvgui.cluster.results.incident import (
     BlindSpot,
     BlindSpotKind,
@@ -28,7 +27,17 @@ from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.exchange.reports.incident_rows import IncidentRow, incident_rows
 from hvgui.lab.incidents.imported_logs import with_logged
-from made_up_incidents import CALENDAR, after_crash, crash, evening, logged, night_of, restarted, span
+from tests.harness.answers.made_up_incidents import (
+    CALENDAR,
+    after_crash,
+    crash,
+    evening,
+    logged,
+    night_of,
+    restarted,
+    span,
+)
+from tests.harness.files.html_page import HtmlPage
 
 
 def rows_of(account: IncidentAccount, *clicked: IncidentRow) -> dict[str, IncidentRow]:

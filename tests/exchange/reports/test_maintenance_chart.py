@@ -22,7 +22,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartColor, ChartPath, NightScale, text_width
 from hvgui.exchange.reports.maintenance_chart import NightChart, night_chart, visible_stretches
-from made_up_night import START_NS, first_run_only, made_up_night, stopped_at, unfinished
+from tests.harness.answers.made_up_night import START_NS, first_run_only, made_up_night, stopped_at, unfinished
 
 LINE = 15
 REFUSED = Night(1, START_NS, START_NS, "It's refused.", (NodeNight(0, "NODE01", NodeResult.NOT_REACHED),))

@@ -7,7 +7,6 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from html_page import HtmlPage
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.maintenance_plan import (
     Downtime,
@@ -27,8 +26,9 @@ from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.reports.maintenance_report import maintenance_report, real_rows
 from hvgui.exchange.runbook.transcript import RealNight, RealPhase
-from made_up_night import START_NS, first_run_only, made_up_night, stopped_at
-from small_cluster import small_record, small_vm
+from tests.harness.answers.made_up_night import START_NS, first_run_only, made_up_night, stopped_at
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.files.html_page import HtmlPage
 
 NAME = "<b>\"x'</b>&"
 

@@ -10,7 +10,6 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
-from html_page import HtmlPage
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.validation import Listing
 from hvgui.cluster.results.what_if import WhatIfReport
@@ -22,7 +21,8 @@ from hvgui.lab.health.check import validate
 from hvgui.lab.validation.running import ValidationPlan
 from hvgui.lab.what_if.analysis import cases_of, run_study
 from hvgui.shipped import shipped_file
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.files.html_page import HtmlPage
 
 NAME = "<b>x</b> & {{ 1 }}"
 Study = tuple[WhatIfReport, Cluster]

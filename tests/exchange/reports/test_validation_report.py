@@ -8,7 +8,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from html_page import HtmlPage
 from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import (
     Category,
@@ -19,6 +18,7 @@ from hvgui.cluster.results.validation import (
     Verdict,
 )
 from hvgui.exchange.reports.validation_report import validation_html
+from tests.harness.files.html_page import HtmlPage
 
 
 def _report(*results: ValidationResult, cluster: str = "TEST") -> ValidationReport:

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from disk_cases import Grove, forget_hardware
 from hvgui.cluster.records.storage import DiskKind
-from mock_state import differences
-from runbook_labs import rehearsed
+from tests.harness.powershell.mock_state import differences
+from tests.harness.request_cases.disk_cases import Grove, forget_hardware
+from tests.harness.runbooks.runbook_labs import rehearsed
 
 VOLUME1 = "C:\\ClusterStorage\\Volume1"
 NEW_FILE = f"{VOLUME1}\\ERP\\data.vhdx"

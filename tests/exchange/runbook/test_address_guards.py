@@ -4,17 +4,17 @@ from __future__ import annotations
 
 import pytest
 
-from engine_world import MIGRATION
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.network.cluster_networks import SetNetworkRole
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
-from mock_cluster import MockCluster, Pasted
-from mock_state import state_of
-from pasted_text import copied
-from runbook_cases import Case
-from runbook_labs import lab_after
+from tests.harness.engine.engine_world import MIGRATION
+from tests.harness.powershell.mock_cluster import MockCluster, Pasted
+from tests.harness.powershell.mock_state import state_of
+from tests.harness.runbooks.pasted_text import copied
+from tests.harness.runbooks.runbook_cases import Case
+from tests.harness.runbooks.runbook_labs import lab_after
 
 _DELETE = RemoveSwitch("Migration")
 _FOR_STORAGE = SetNetworkRole(MIGRATION, NetworkRole.NONE)

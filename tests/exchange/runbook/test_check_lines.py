@@ -6,7 +6,6 @@ ones are in check_lines.txt: after a deliberate change, run this file as a scrip
 
 from __future__ import annotations
 
-import site
 from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
@@ -14,11 +13,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-if __name__ == "__main__":
-    site.addsitedir(str(Path(__file__).parents[2] / "harness"))
-
 import hvgui.exchange.runbook.steps  # noqa: F401  registers the checks of all subjects
-from changed_clusters import NODE1, NODE2, NODE3, change, change_drives, change_nodes, cluster_of, vm_on
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import (
     AffinityKind,
@@ -76,8 +71,18 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm
 from hvgui.requests.vms.settings import RenameVm, SetNotes
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
-from pool_labs import pool_record
-from small_cluster import CLIENTS, MIGRATION
+from tests.harness.clusters.changed_clusters import (
+    NODE1,
+    NODE2,
+    NODE3,
+    change,
+    change_drives,
+    change_nodes,
+    cluster_of,
+    vm_on,
+)
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
+from tests.harness.engine.pool_labs import pool_record
 
 RECORDED = Path(__file__).with_name("check_lines.txt")
 OLD = "2008 R2 SP1"

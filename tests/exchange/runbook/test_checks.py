@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import MIGRATION, NODE1, NODE2, NODE3, Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import BalancerLevel
 from hvgui.cluster.records.network import SwitchKind
@@ -49,10 +48,21 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.settings import SetDvdDrive, SetNotes, SetStartOrder
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
-from mock_cluster import MockCluster, Run
-from mock_state import differences, vm_state
-from runbook_labs import ALONE_OFF, LOOSE, NAME, OFF, RUNS, Rehearsed, machine, record_of, rehearsed
-from storage_labs import SPARE, VOLUME1
+from tests.harness.engine.engine_world import MIGRATION, NODE1, NODE2, NODE3, Lab
+from tests.harness.engine.storage_labs import SPARE, VOLUME1
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.powershell.mock_state import differences, vm_state
+from tests.harness.runbooks.runbook_labs import (
+    ALONE_OFF,
+    LOOSE,
+    NAME,
+    OFF,
+    RUNS,
+    Rehearsed,
+    machine,
+    record_of,
+    rehearsed,
+)
 
 ID = "00000000-0000-0000-0000-0000000000aa"
 ROLE = f"SCVMM {NAME} Resources"

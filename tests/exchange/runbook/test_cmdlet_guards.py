@@ -19,8 +19,8 @@ from hvgui.exchange.runbook.steps import step_of
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.vms.settings import SetNotes
 from hvgui.shipped import shipped_folder
-from runbook_cases import CASES, MANUAL_CASES, OLD
-from runbook_labs import RUNS, lab_after, record_of
+from tests.harness.runbooks.runbook_cases import CASES, MANUAL_CASES, OLD
+from tests.harness.runbooks.runbook_labs import RUNS, lab_after, record_of
 
 _NAME = re.compile(r"\b[A-Z][a-z]+-[A-Z][A-Za-z]+(?![\w{])")
 _ONLY_READS = re.compile("(Get|Test|Where|Select|Sort|Measure|Join|Out|Read|Write)-")

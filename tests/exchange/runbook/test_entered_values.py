@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from barely_read import barely_read
 from hvgui import Lab
 from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.releases.profiles import PROFILES
@@ -19,8 +18,9 @@ from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.entered import ENTERABLE
 from hvgui.requests.core.powershell import NOTHING
 from hvgui.simulation.named_requests import requests_named
-from read_in_full import imported
-from runbook_labs import rehearsed
+from tests.harness.inventories.barely_read import barely_read
+from tests.harness.inventories.read_in_full import imported
+from tests.harness.runbooks.runbook_labs import rehearsed
 
 DC = {"vm": "DC01"}
 """It's off, and its size wasn't read."""

@@ -14,10 +14,10 @@ from hvgui.requests.storage.shared_volumes import BringVolumeOnline, MoveLun
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from mock_cluster import MockCluster
-from mock_state import state_of
-from pasted_text import copied
-from runbook_labs import OFF, record_of
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.powershell.mock_state import state_of
+from tests.harness.runbooks.pasted_text import copied
+from tests.harness.runbooks.runbook_labs import OFF, record_of
 
 _TOGETHER = (
     RenameVm(OFF, "Mail"),

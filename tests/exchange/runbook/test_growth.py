@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from engine_world import NODE1
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.records.storage_pool import Resiliency
@@ -14,12 +13,13 @@ from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.storage.pool import AddDrives, CreateVolume
-from mock_cluster import MockCluster, Run
-from mock_state import differences
-from pool_labs import pool_record
-from powershell_checker import check_powershell
-from runbook_labs import RUNS, Rehearsed, record_of, rehearsed
-from storage_labs import VOLUME1
+from tests.harness.engine.engine_world import NODE1
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.engine.storage_labs import VOLUME1
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.powershell.mock_state import differences
+from tests.harness.runbooks.runbook_labs import RUNS, Rehearsed, record_of, rehearsed
 
 
 def start(real: MockCluster, found: Rehearsed, first: str = "", **quirks: str) -> Run:

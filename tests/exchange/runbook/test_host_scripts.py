@@ -4,10 +4,10 @@ import re
 
 import pytest
 
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
-from one_host import host_record
-from pasted_text import copied, step_lines
+from tests.harness.inventories.one_host import host_record
+from tests.harness.request_cases.every_request import ONE_OF_EACH
+from tests.harness.runbooks.pasted_text import copied, step_lines
 
 _NEEDS_WINRM = re.compile(r"(Get-CimInstance|Invoke-Command) (?!@query|-ComputerName \$ComputerName )")
 """Only the two functions of host.ps1 may call these, and do so for another computer."""

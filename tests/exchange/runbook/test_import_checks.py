@@ -17,11 +17,11 @@ from hvgui.exchange.imports.found_vms import SourceFormat
 from hvgui.exchange.runbook.steps import step_of
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.import_and_clone import CloneVm
-from import_labs import EXPORT_FOLDER, NEW_ID, import_of, put_export, read_export, vm_named
-from mock_cluster import MockCluster, Run
-from mock_state import differences
-from realistic_inventory import write_realistic_inventory
-from runbook_labs import Rehearsed, rehearsed
+from tests.harness.inventories.realistic_inventory import write_realistic_inventory
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.powershell.mock_state import differences
+from tests.harness.request_cases.import_labs import EXPORT_FOLDER, NEW_ID, import_of, put_export, read_export, vm_named
+from tests.harness.runbooks.runbook_labs import Rehearsed, rehearsed
 
 FOLDER = "C:\\ClusterStorage\\Volume1\\COPY"
 FULL_VOLUME = f"""

@@ -12,8 +12,6 @@ import pytest
 from msgspec.structs import replace
 
 import hvgui
-from engine_world import Lab
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
@@ -40,14 +38,16 @@ from hvgui.requests.storage.shared_volumes import AddFileShare, AddSharedVolume
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
-from import_folders import hyper_v_export
-from import_labs import NEW_ID, vm_named
-from mock_cluster import MockCluster
-from read_in_full import VOLUME, imported, vm_in
-from request_fields import field_paths, variants
-from runbook_cases import CASES, MANUAL_CASES
-from runbook_labs import record_of, rehearsed, rehearsed_in
-from scattered_files import DEFAULT_FOLDER, LUN_FOLDER, OWN_FOLDER, SHARE, VARIANTS, variant
+from tests.harness.engine.engine_world import Lab
+from tests.harness.files.import_folders import hyper_v_export
+from tests.harness.inventories.read_in_full import VOLUME, imported, vm_in
+from tests.harness.inventories.scattered_files import DEFAULT_FOLDER, LUN_FOLDER, OWN_FOLDER, SHARE, VARIANTS, variant
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.request_cases.every_request import ONE_OF_EACH
+from tests.harness.request_cases.import_labs import NEW_ID, vm_named
+from tests.harness.request_cases.request_fields import field_paths, variants
+from tests.harness.runbooks.runbook_cases import CASES, MANUAL_CASES
+from tests.harness.runbooks.runbook_labs import record_of, rehearsed, rehearsed_in
 
 STORED_LAB = Path(__file__).parents[2] / "data" / "made-up-paths-0.7.hvlab"
 OAK, ELM, YEW = map(NodeId, range(3))

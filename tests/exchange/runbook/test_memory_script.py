@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from collected_inventories import cluster_of
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from memory_cases import change_of
-from realistic_inventory import realistic_inventory
-from runbook_labs import rehearsed
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.realistic_inventory import realistic_inventory
+from tests.harness.request_cases.memory_cases import change_of
+from tests.harness.runbooks.runbook_labs import rehearsed
 
 pytestmark = pytest.mark.thorough
 

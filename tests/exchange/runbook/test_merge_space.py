@@ -14,9 +14,9 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.merging import max_merge_bytes
 from hvgui.requests.vms.snapshots import DeleteSnapshot
-from mock_cluster import MockCluster
-from runbook_labs import OFF, record_of, rehearsed
-from storage_labs import VOLUME1
+from tests.harness.engine.storage_labs import VOLUME1
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.runbooks.runbook_labs import OFF, record_of, rehearsed
 
 _TREE = {1: (0, 40), 2: (1, 1), 3: (2, 2), 4: (2, 4), 5: (3, 8)}
 """The parent and the GB of each file. 4 is on another branch, and 5 is the VM's current state."""

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2
 from hvgui.cluster.records.balancing import BalancerMode
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.storage_pool import RepairSpeed
@@ -23,11 +22,19 @@ from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.nodes.maintenance import PatchNodes, UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
 from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorageMaintenance, SetRepairSpeed
-from mock_cluster import MockCluster
-from mock_state import differences, state_of
-from patch_nights import PatchNight, begin_night, interrupted_nights, night_record, rehearsal_of, wrong_at_the_end
-from powershell_checker import check_powershell
-from runbook_labs import rehearsed
+from tests.harness.engine.engine_world import NODE1, NODE2
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.powershell.mock_state import differences, state_of
+from tests.harness.runbooks.patch_nights import (
+    PatchNight,
+    begin_night,
+    interrupted_nights,
+    night_record,
+    rehearsal_of,
+    wrong_at_the_end,
+)
+from tests.harness.runbooks.runbook_labs import rehearsed
 
 pytestmark = pytest.mark.thorough
 

@@ -31,10 +31,19 @@ from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, ShutDownVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.settings import SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
-from mock_cluster import MockCluster
-from mock_state import state_of
-from runbook_cases import CASES, MANUAL_CASES, NODE2, OLD, Case, with_vm
-from runbook_labs import ALONE_OFF, OFF, RUNS, Rehearsed, lab_after, machine, record_of, rehearsed
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.powershell.mock_state import state_of
+from tests.harness.runbooks.runbook_cases import CASES, MANUAL_CASES, NODE2, OLD, Case, with_vm
+from tests.harness.runbooks.runbook_labs import (
+    ALONE_OFF,
+    OFF,
+    RUNS,
+    Rehearsed,
+    lab_after,
+    machine,
+    record_of,
+    rehearsed,
+)
 
 CAN_BE_UNDONE = """
 add-adapter add-affinity-rule add-controller add-csv add-disks add-file-share add-node add-node-memory add-switch

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority
 from hvgui.requests.core.request import Request
@@ -15,8 +14,9 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.membership import StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
-from mock_cluster import MockCluster, Run
-from runbook_labs import RUNS, Rehearsed, lab_after, record_of, rehearsed
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.runbooks.runbook_labs import RUNS, Rehearsed, lab_after, record_of, rehearsed
 
 STOPS = pytest.mark.parametrize("stop", [StopClusterService(NODE1), ShutDownNode(NODE1)], ids=["service", "server"])
 ROUND_TRIPS = {

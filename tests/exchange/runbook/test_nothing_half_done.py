@@ -7,7 +7,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import MIGRATION, NODE1, NODE2
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.storage import Controller, DiskKind
@@ -28,10 +27,11 @@ from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm
 from hvgui.requests.vms.settings import RenameVm, SetDvdDrive, SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, RevertVm, TakeSnapshot
-from mock_cluster import MockCluster, Run
-from mock_state import differences
-from runbook_labs import ALONE, NAME, OFF, RUNS, Rehearsed, record_of, rehearsed
-from storage_labs import VOLUME1, VOLUME2
+from tests.harness.engine.engine_world import MIGRATION, NODE1, NODE2
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.powershell.mock_state import differences
+from tests.harness.runbooks.runbook_labs import ALONE, NAME, OFF, RUNS, Rehearsed, record_of, rehearsed
 
 DATA = (Controller.SCSI, 0, 0)
 NEW = NewVm("New", "00000000-0000-0000-0000-0000000000aa", NODE2, size_bytes=GIB, volume=VOLUME2, switch="Clients")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, Lab
 from hvgui.cluster.records.balancing import (
     LoadWatch,
     PowerSaving,
@@ -45,10 +44,12 @@ from hvgui.requests.storage.shared_volumes import (
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from mock_state import differences
-from request_fields import field_paths, variants
-from runbook_cases import CASES, IMPORTED, MANUAL_CASES, OLD, TIP, Case, with_vm
-from runbook_labs import (
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, Lab
+from tests.harness.engine.storage_labs import SAN, SPARE, VOLUME1
+from tests.harness.powershell.mock_state import differences
+from tests.harness.request_cases.request_fields import field_paths, variants
+from tests.harness.runbooks.runbook_cases import CASES, IMPORTED, MANUAL_CASES, OLD, TIP, Case, with_vm
+from tests.harness.runbooks.runbook_labs import (
     ALONE,
     LOOSE,
     OFF,
@@ -57,8 +58,7 @@ from runbook_labs import (
     record_of,
     rehearsed_in,
 )
-from storage_labs import SAN, SPARE, VOLUME1
-from unsent_fields import ONLY_IN_A_LAB
+from tests.harness.runbooks.unsent_fields import ONLY_IN_A_LAB
 
 _OFF_VM = record_of().vms[OFF]
 _SLOT = (Controller.SCSI, 0, 5)

@@ -10,9 +10,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from collector_runs import needs_powershell
-from engine_world import NODE1, NODE2, NODE3
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage import Controller
@@ -39,15 +36,18 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.settings import SetNotes
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from mock_cluster import MockCluster, as_if_windows_powershell, mock_module
-from mock_state import state_of
-from pasted_text import ANSWERS, FAILS, copied, real_state, step_lines, with_switchable_guards
-from powershell_checker import check_powershell
-from powershell_program import COMMAND, isolated
-from runbook_cases import CASES, MANUAL_CASES, NEW_ID, OLD, Case, with_vm
-from runbook_labs import OFF, RUNS, lab_after, record_of, rehearsed
-from small_cluster import small_record
-from storage_labs import VOLUME1
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3
+from tests.harness.engine.storage_labs import VOLUME1
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.powershell.mock_cluster import MockCluster, as_if_windows_powershell, mock_module
+from tests.harness.powershell.mock_state import state_of
+from tests.harness.powershell.program import COMMAND, isolated
+from tests.harness.request_cases.every_request import ONE_OF_EACH
+from tests.harness.runbooks.pasted_text import ANSWERS, FAILS, copied, real_state, step_lines, with_switchable_guards
+from tests.harness.runbooks.runbook_cases import CASES, MANUAL_CASES, NEW_ID, OLD, Case, with_vm
+from tests.harness.runbooks.runbook_labs import OFF, RUNS, lab_after, record_of, rehearsed
 
 _DATA = (Controller.SCSI, 0, 0)
 _EXPAND = ExpandDisk(RUNS, _DATA, 5 * GIB)

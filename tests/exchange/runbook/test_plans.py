@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import RepairWait, Unmovable
 from hvgui.cluster.releases.profiles import PROFILES
@@ -19,10 +18,11 @@ from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.runbook.transcript import night_of
 from hvgui.lab.batch.runbook import runbook_of_plan
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
-from mock_cluster import MockCluster, Run
-from pool_labs import pool_record
-from powershell_checker import check_powershell
-from runbook_labs import NAME, Rehearsed, record_of, rehearsed
+from tests.harness.engine.engine_world import NODE1, NODE2
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.runbooks.runbook_labs import NAME, Rehearsed, record_of, rehearsed
 
 pytestmark = pytest.mark.thorough
 

@@ -6,7 +6,6 @@ from typing import Any
 
 import pytest
 
-from engine_world import NODE1, NODE2
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import RepairSpeed, Resiliency
 from hvgui.cluster.values.units import TIB
@@ -18,10 +17,11 @@ from hvgui.requests.storage.pool import (
     EnableStorageMaintenance,
     SetRepairSpeed,
 )
-from mock_cluster import MockCluster, Run
-from pool_labs import pool_record
-from powershell_checker import check_powershell
-from runbook_labs import Rehearsed, rehearsed
+from tests.harness.engine.engine_world import NODE1, NODE2
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.runbooks.runbook_labs import Rehearsed, rehearsed
 
 ONE_NODE = ["Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"]
 NAME = "Anna's $data"

@@ -9,7 +9,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
@@ -20,10 +19,11 @@ from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.lifecycle import ShutDownVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.settings import SetNotes
-from mock_cluster import PWSH, MockCluster, Run, run_with_file
-from patch_nights import night_record
-from powershell_program import WHY_NOT
-from runbook_labs import OFF, RUNS, Rehearsed, record_of, rehearsed
+from tests.harness.engine.engine_world import NODE1, NODE2
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster, Run, run_with_file
+from tests.harness.powershell.program import WHY_NOT
+from tests.harness.runbooks.patch_nights import night_record
+from tests.harness.runbooks.runbook_labs import OFF, RUNS, Rehearsed, record_of, rehearsed
 
 OFFLINE = "$Real.disks['Cluster Virtual Disk (Volume2)'].State = 'Offline'"
 SLOW = "$Real.pool.drives[-1].status = 'Abnormal Latency'"

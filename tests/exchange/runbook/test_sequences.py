@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from mock_cluster import MockCluster
-from runbook_sequences import run_sequence
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.runbooks.runbook_sequences import run_sequence
 
 
 @pytest.mark.thorough

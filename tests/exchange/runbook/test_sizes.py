@@ -10,8 +10,8 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.values.units import MIB
-from runbook_cases import CASES, MANUAL_CASES, Case
-from runbook_labs import rehearsed
+from tests.harness.runbooks.runbook_cases import CASES, MANUAL_CASES, Case
+from tests.harness.runbooks.runbook_labs import rehearsed
 
 ODD_BYTES = 1536
 SIZE_FIELDS = ("size_bytes", "new_bytes")

@@ -7,7 +7,6 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, NODE3
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.storage import Controller, DiskKind
@@ -30,12 +29,13 @@ from hvgui.requests.vms.import_and_clone import RecordExport
 from hvgui.requests.vms.lifecycle import SaveVm
 from hvgui.requests.vms.settings import SetAutomaticActions
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
-from mock_cluster import MockCluster
-from mock_state import state_of
-from pasted_text import ANSWERS, copied, real_state
-from runbook_cases import CASES, OLD, Case, with_vm
-from runbook_labs import ALONE, ALONE_OFF, OFF, RUNS, lab_after, record_of
-from storage_labs import VOLUME1, VOLUME2
+from tests.harness.engine.engine_world import NODE1, NODE2, NODE3
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.powershell.mock_state import state_of
+from tests.harness.runbooks.pasted_text import ANSWERS, copied, real_state
+from tests.harness.runbooks.runbook_cases import CASES, OLD, Case, with_vm
+from tests.harness.runbooks.runbook_labs import ALONE, ALONE_OFF, OFF, RUNS, lab_after, record_of
 
 _WRITES = re.compile(r"\b(New-VHD|Export-VM\w*|Import-VM|Move-VM(Storage)?|Checkpoint-VM|Start-VM)\b(?!\w)")
 _FIXED = tuple(

@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from engine_world import NODE1
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import (
     LoadWatch,
@@ -41,12 +40,13 @@ from hvgui.requests.vms.lifecycle import (
 )
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import RevertVm
-from mock_cluster import MockCluster
-from mock_state import State, differences, state_of
-from pasted_text import real_state
-from runbook_cases import CASES, MANUAL_CASES, NEW_ID, OLD, Case
-from runbook_labs import OFF, RUNS, Rehearsed, record_of, rehearsed
-from storage_labs import SAN, SPARE
+from tests.harness.engine.engine_world import NODE1
+from tests.harness.engine.storage_labs import SAN, SPARE
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.powershell.mock_state import State, differences, state_of
+from tests.harness.runbooks.pasted_text import real_state
+from tests.harness.runbooks.runbook_cases import CASES, MANUAL_CASES, NEW_ID, OLD, Case
+from tests.harness.runbooks.runbook_labs import OFF, RUNS, Rehearsed, record_of, rehearsed
 
 
 def _name(case: Case) -> str:

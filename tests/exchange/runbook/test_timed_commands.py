@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from disk_cases import Grove
 from hvgui.cluster.records.storage import DiskKind, StorageJob, StorageRoute, TimedJob
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.timed_commands import timed_jobs_in, timed_run
 from hvgui.exchange.runbook.transcript import TranscriptError, read_timed_jobs
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.vms.import_and_clone import CloneVm
-from runbook_labs import rehearsed
+from tests.harness.request_cases.disk_cases import Grove
+from tests.harness.runbooks.runbook_labs import rehearsed
 
 REQUESTS = {
     StorageJob.ZEROS: lambda grove: grove.adding("ERP", kind=DiskKind.FIXED, size_bytes=20 * GIB),

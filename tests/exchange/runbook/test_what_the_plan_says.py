@@ -35,10 +35,10 @@ from hvgui.requests.vms.memory_and_processors import ResizeVm, SetProcessors
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetNotes
 from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
-from mock_cluster import MockCluster
-from runbook_cases import CASES, MANUAL_CASES, NEW_ID, NODE1, NODE2, NODE3, Case, with_vm
-from runbook_labs import ALONE, OFF, RUNS, lab_after, record_of, rehearsed
-from storage_labs import VOLUME1, VOLUME2
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.runbooks.runbook_cases import CASES, MANUAL_CASES, NEW_ID, NODE1, NODE2, NODE3, Case, with_vm
+from tests.harness.runbooks.runbook_labs import ALONE, OFF, RUNS, lab_after, record_of, rehearsed
 
 _WITH_UNCLUSTERED_VM = (Case(PatchNodes((NODE3,), offline_seconds=1.0)), Case(ShutDownNode(NODE3)))
 _STEP_SECONDS = 0.5

@@ -10,7 +10,7 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.tables.headings import ColumnMeaning, guess_columns
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.table import ListedInventory, TableError, unit_of
-from workbook_writing import write_workbook
+from tests.harness.files.workbook_writing import write_workbook
 
 
 def read(folder: Path, text: str, columns: dict[ColumnMeaning, str] | None = None) -> ListedInventory:

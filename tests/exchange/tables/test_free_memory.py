@@ -11,7 +11,7 @@ from hvgui.exchange.tables import free_memory
 from hvgui.exchange.tables.free_memory import check_free_memory
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.table import TableError
-from workbook_writing import write_workbook
+from tests.harness.files.workbook_writing import write_workbook
 
 
 @pytest.mark.parametrize(("note", "last_cell"), [("x" * 32_000, ""), ("", "CV20000")], ids=["long text", "far cell"])

@@ -15,7 +15,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.tables.host_as_cluster import HostAsCluster, host_as_cluster
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.simulation import Lab
-from one_host import desktop, half_read, host_record, server
+from tests.harness.inventories.one_host import desktop, half_read, host_record, server
 
 Json = dict[str, Any]
 

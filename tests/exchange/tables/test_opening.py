@@ -18,7 +18,7 @@ from hvgui.exchange.files.csv_files import CsvTable, read_csv
 from hvgui.exchange.tables import opening, table
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.table import ListedInventory, TableError, VmLimit
-from workbook_writing import Cell, write_workbook
+from tests.harness.files.workbook_writing import Cell, write_workbook
 
 MAX_VMS = 100
 PROFILE = replace(PROFILES["2022"], limits=replace(PROFILES["2022"].limits, vms=MAX_VMS))

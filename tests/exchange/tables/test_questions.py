@@ -21,8 +21,8 @@ from hvgui.exchange.tables.sizing_plan import NewNodes, SizingPlan
 from hvgui.exchange.tables.sizing_result import Sizing
 from hvgui.exchange.tables.table import ListedInventory, TableError
 from hvgui.requests.verdicts.assessment import assess
-from rvtools_export import rvtools_sheets
-from workbook_writing import Cell, write_workbook
+from tests.harness.files.rvtools_export import rvtools_sheets
+from tests.harness.files.workbook_writing import Cell, write_workbook
 
 PLAN = SizingPlan(new_nodes=NewNodes(2, memory_bytes=64 * GIB), storage_bytes=1_000 * GIB)
 Content = str | Mapping[str, str]

@@ -14,8 +14,8 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.tables import opening
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.table import ListedInventory, TableError
-from rvtools_export import rvtools_sheets
-from workbook_writing import Cell, write_workbook
+from tests.harness.files.rvtools_export import rvtools_sheets
+from tests.harness.files.workbook_writing import Cell, write_workbook
 
 HEADS = ("VM", "Powerstate", "CPUs", "Memory", "Provisioned MB", "In Use MB")
 

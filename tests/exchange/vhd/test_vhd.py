@@ -24,7 +24,7 @@ from hvgui.exchange.vhd.errors import StoppedError, VhdError
 from hvgui.exchange.vhd.image import open_image
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk, footer_of, new_file, writer_for
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 QEMU = shutil.which("qemu-img")
 Writes = list[tuple[int, bytes]]

@@ -13,7 +13,6 @@ from PySide6.QtCore import QPoint, QRectF, QSizeF, Qt
 from PySide6.QtGui import QAccessible, QColor, QFont, QImage, QPainter
 from pytestqt.qtbot import QtBot
 
-from card_actions import point_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.cards import canvas, painting
@@ -36,6 +35,7 @@ from hvgui.gui.features.overview.lab_cards import PlacesOverTime
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.style.icons import forget_icons
 from hvgui.gui.style.theme import CONTRAST, DARK, LIGHT, Colors
+from tests.harness.window.card_actions import point_of
 
 SIZE, LINE = QSizeF(1008, 420), 16
 LEFT = Qt.MouseButton.LeftButton

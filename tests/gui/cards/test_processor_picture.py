@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 from PySide6.QtCore import QRectF
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.gui.cards.processor_picture import ProcessorPicture, shown_processors
 from hvgui.gui.features.vms.processor_labels import logical_text
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
 
 
 @pytest.fixture

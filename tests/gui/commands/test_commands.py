@@ -35,7 +35,7 @@ from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.shipped import shipped_file
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 
 def _choose(window: MainWindow, *refs: Ref) -> None:

@@ -46,7 +46,7 @@ from hvgui.requests.checks import disk_plan
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 MAX_CHECKS = 1_000
 """Per turn of the event loop, which may run a slice of several jobs."""

@@ -42,7 +42,7 @@ from hvgui.gui.tables.tree_model import TreeModel
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.balancing.host_rating import HostRatings
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 VM = VmId(0)
 DIALOGS = (

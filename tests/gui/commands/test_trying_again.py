@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from hvgui.gui.commands.planning import does_damage
-from read_in_full import full_inventory, imported, vm_in
+from tests.harness.inventories.read_in_full import full_inventory, imported, vm_in
 
 
 @pytest.mark.thorough

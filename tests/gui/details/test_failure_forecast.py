@@ -22,7 +22,7 @@ from hvgui.gui.details.failure_forecast import FailureForecast, FailureText, fai
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.nodes.failures import CrashNode
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 SOUND = Path(__file__).parents[2] / "data" / "inventories" / "sound.json"
 

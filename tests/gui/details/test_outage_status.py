@@ -26,9 +26,9 @@ from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from mock_session import MockSession
-from scripted_session import live_task
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.window.mock_session import MockSession
+from tests.harness.window.scripted_session import live_task
 
 CLUSTER, VOLUME, LUN = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0), Ref(Kind.LUN, 0)
 

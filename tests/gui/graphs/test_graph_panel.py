@@ -30,7 +30,7 @@ from hvgui.gui.graphs.plot import ChartStyle, Drawing, _anchor
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.theme import DARK, LIGHT, Theme, palette
 from hvgui.lab.messages.frames import Frame, Pace
-from scripted_session import ScriptedSession, play, sample
+from tests.harness.window.scripted_session import ScriptedSession, play, sample
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from hvgui.gui.graphs.metric_history import LONGEST_SECONDS
 from hvgui.gui.graphs.past_metrics import PastMetrics
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import GRAPHED_SECONDS, FigureHistory, Timeline
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 HOUR, DAY = 3_600, 86_400
 

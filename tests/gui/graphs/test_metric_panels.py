@@ -18,8 +18,8 @@ from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.metric_panels import LunPanel, SanPanel, VolumePanel
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import Frame, Pace
-from scripted_session import ScriptedSession, play, sample
-from storage_labs import busy_guest, storage_record
+from tests.harness.engine.storage_labs import busy_guest, storage_record
+from tests.harness.window.scripted_session import ScriptedSession, play, sample
 
 _SECONDS = 20
 

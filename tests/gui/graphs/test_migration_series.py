@@ -14,7 +14,7 @@ from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.gui.graphs.migration_series import series_of_ended, series_of_running
 from hvgui.gui.graphs.plot import value_at
 from hvgui.gui.graphs.recordings import KEPT_TASKS, MOVING_OWNERSHIP, READING, MigrationRecordings
-from scripted_session import LINK, Script, live_task, streaming_record
+from tests.harness.window.scripted_session import LINK, Script, live_task, streaming_record
 
 QUICK = msgspec.structs.replace(
     live_task(),

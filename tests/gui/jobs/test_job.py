@@ -24,7 +24,7 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.nodes.shutdown import ShutDownCluster
 from hvgui.requests.vms.lifecycle import ShutDownVm
-from scripted_session import ScriptedSession, live_task, play
+from tests.harness.window.scripted_session import ScriptedSession, live_task, play
 
 TASK = live_task()
 MIGRATE = LiveMigrate(TASK.vm, TASK.target)

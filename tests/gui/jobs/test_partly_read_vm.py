@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from barely_read import GB, barely_read, barely_read_record
 from hvgui import Lab
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -20,7 +19,8 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from scripted_session import ScriptedSession
+from tests.harness.inventories.barely_read import GB, barely_read, barely_read_record
+from tests.harness.window.scripted_session import ScriptedSession
 
 FIRST = VolumeId(0)
 SECOND = VolumeId(1)

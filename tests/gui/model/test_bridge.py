@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge, Refusal, one_frame
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Pace
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 
 def _sample(second: int) -> MetricsSample:

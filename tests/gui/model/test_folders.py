@@ -22,7 +22,7 @@ from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
 from hvgui.gui.shell.menus.palette_model import ObjectEntry, PaletteModel
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_as_mime
 from hvgui.gui.widgets.question import QuestionDialog
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 SERVICES = Ref(Kind.SERVICES)
 

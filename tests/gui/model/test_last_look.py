@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.incident import IncidentCause
 from hvgui.gui.model.last_look import LastLook
 from hvgui.gui.style.settings import remember
-from made_up_incidents import after_crash, crash, evening
+from tests.harness.answers.made_up_incidents import after_crash, crash, evening
 
 
 def visit(file: str) -> LastLook:

@@ -10,7 +10,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.live_query import LiveQuery
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 
 class Owner(QObject):

@@ -10,7 +10,6 @@ import pytest
 from msgspec.structs import replace
 
 import hvgui.gui
-from every_dialog import every_object
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import NodeState
@@ -21,7 +20,8 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.looks.any_object import KINDS_WITH_LOOK, look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.shipped import shipped_file
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.window.every_dialog import every_object
 
 _GUI = Path(hvgui.gui.__file__).parent
 _LOOKS = "hvgui.gui.model.looks."

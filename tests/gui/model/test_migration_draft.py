@@ -13,8 +13,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.migration import MigrationChoices, plan, planning, possible_kind, suits
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
-from scripted_session import live_task
-from small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.window.scripted_session import live_task
 
 LIVE = TaskKind.LIVE_MIGRATION
 

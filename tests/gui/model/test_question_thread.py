@@ -7,7 +7,7 @@ import threading
 import pytest
 
 from hvgui.gui.model.question_thread import GiveWay, ask_on_thread, wait_for_questions
-from patience import PATIENCE_SECONDS
+from tests.harness.window.patience import PATIENCE_SECONDS
 
 
 def test_canceled_questions_end_at_their_next_step_and_the_next_one_follows() -> None:

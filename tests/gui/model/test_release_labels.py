@@ -13,7 +13,7 @@ from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.nodes.maintenance.turns import node_status, turns_of
 from hvgui.gui.model.labels.releases import upgrade_text
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 
 @pytest.mark.parametrize(

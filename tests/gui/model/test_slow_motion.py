@@ -9,7 +9,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.migration import SLOW, SlowMotion
-from scripted_session import Script, ScriptedSession, live_task, play, streaming_record
+from tests.harness.window.scripted_session import Script, ScriptedSession, live_task, play, streaming_record
 
 
 @pytest.mark.usefixtures("qtbot")

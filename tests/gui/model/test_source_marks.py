@@ -13,7 +13,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import inputs_of
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.labels.sources import mark_of
-from read_in_full import full_inventory, imported
+from tests.harness.inventories.read_in_full import full_inventory, imported
 
 
 def test_every_guess_of_a_vm_and_of_its_clone_has_a_tag(tmp_path: Path) -> None:

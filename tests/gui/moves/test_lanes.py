@@ -11,7 +11,7 @@ from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, Task
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.moves.lanes import LaneStage, stretches_of
 from hvgui.gui.moves.move import MoveCourse, VmMove
-from scripted_session import live_task
+from tests.harness.window.scripted_session import live_task
 
 RESULT = MigrationResult(10.0, 1, 1.0, 1, True, memory_passes=(MemoryPass(1, nanoseconds(4), nanoseconds(9), 1, 0),))
 DONE = replace(

@@ -8,8 +8,6 @@ from types import SimpleNamespace
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read_record
-from disk_cases import Grove
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import LONG_BLACKOUT_SECONDS
@@ -26,6 +24,8 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.verdicts.vm_statements import lost_clients
+from tests.harness.inventories.barely_read import barely_read_record
+from tests.harness.request_cases.disk_cases import Grove
 
 
 @pytest.mark.thorough

@@ -13,7 +13,7 @@ from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.moves.move import MoveCourse, VmMove
 from hvgui.gui.moves.remaining import Drop, falling_line, remaining_count, remaining_memory
-from scripted_session import live_task
+from tests.harness.window.scripted_session import live_task
 
 
 @pytest.mark.parametrize("seed", range(5))

@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.gui.settings.setting import Setting
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, number, options, text
-from small_cluster import small_vm
+from tests.harness.clusters.small_cluster import small_vm
 
 FIRST = replace(small_vm(0), scheduling=Scheduling(100), notes="one", start_delay_seconds=1.0)
 SECOND = replace(

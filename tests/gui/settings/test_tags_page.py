@@ -14,7 +14,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.requests.vms.settings import ChangeTags
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 FIRST, SECOND = VmId(0), VmId(1)
 

@@ -20,7 +20,7 @@ from hvgui.gui.model.objects import Kind, Ref, ref_of, tree_key, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.tables import cells
 from hvgui.gui.tables.tree_model import TreeModel
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 SEEDS = range(int(os.environ.get("HVGUI_ROW_SEEDS", "1")))
 _ONLY = QItemSelectionModel.SelectionFlag.ClearAndSelect

@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from checked_cluster import CheckedCluster
 from hvgui.gui.shell.following import connect_dialog
 from hvgui.gui.shell.following.connect_dialog import ConnectPage
 from hvgui.gui.shell.following.connection_check import ConnectionCheckWindow
-from simulated_wmi import DENIED
+from tests.harness.real_cluster.checked_cluster import CheckedCluster
+from tests.harness.real_cluster.simulated_wmi import DENIED
 
 
 def test_failure_is_explained_saved_and_gone_after_its_remedy(

@@ -21,7 +21,7 @@ from hvgui.gui.shell.garbage_collector import GarbageCollector
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
 from hvgui.requests.vms.lifecycle import StartVm
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 Expectation = Callable[..., AbstractContextManager[object]]
 

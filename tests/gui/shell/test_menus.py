@@ -44,7 +44,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.shipped import shipped_file
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 _ELSEWHERE = {"view.menu", "vm.quick-migrate"}  # a key, and an option of Migrate
 """Commands that aren't in any menu because they are offered elsewhere."""

@@ -8,8 +8,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QLabel, QMenu, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_texts
-from every_dialog import every_object
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
@@ -25,7 +23,9 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.panes.header_buttons import BUTTONS
 from hvgui.gui.shell.panes.object_pane import CommandButton, ObjectPage
-from mock_session import MockSession
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.mock_session import MockSession
 
 
 @pytest.fixture

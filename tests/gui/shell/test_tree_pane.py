@@ -25,7 +25,7 @@ from hvgui.gui.shell.panes import tree_pane
 from hvgui.gui.shell.panes.tree_pane import TreePane
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.tables.tree_model import vms_as_mime
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 LONG = "ERP production database: accounting and payroll, Amsterdam 2"
 

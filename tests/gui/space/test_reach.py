@@ -8,8 +8,8 @@ from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.storage import StoragePath
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.space.reach import NodeRoute, lun_reach, volume_reach
-from space_labs import cluster_with
-from storage_labs import OWN, SAN, VOLUME1
+from tests.harness.clusters.space_labs import cluster_with
+from tests.harness.engine.storage_labs import OWN, SAN, VOLUME1
 
 
 def _reach(cluster):

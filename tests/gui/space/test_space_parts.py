@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind
@@ -18,8 +17,9 @@ from hvgui.gui.space.space_parts import SpaceChange, SpacePartKind, space_pictur
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import AddDisks
-from space_labs import add_foreign_files, cluster_with, guest_of
-from storage_labs import VOLUME1, VOLUME2, disk
+from tests.harness.clusters.space_labs import add_foreign_files, cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, disk
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
 
 
 def _picture(cluster, *more):

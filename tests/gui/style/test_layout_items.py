@@ -12,7 +12,7 @@ import hvgui.gui
 from hvgui.gui.style.layout_items import add_layout, add_layout_to_grid, last_widget
 from hvgui.gui.widgets.controls import hbox, spring, vbox
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
-from strictness.wrappers import wrapped_items
+from tests.harness.strictness.wrappers import wrapped_items
 
 
 def test_pyside_wraps_the_items_of_a_nested_layout(qtbot):

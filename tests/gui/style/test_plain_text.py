@@ -22,9 +22,9 @@ from PySide6.QtWidgets import (
 from pytestqt.qtbot import QtBot
 
 import hvgui
-from drawn_text import drawn_text, garbled_names
 from hvgui.gui.shell.application import prepare
 from hvgui.gui.style.plain_text import escape_mnemonic, without_mnemonic
+from tests.harness.window.drawn_text import drawn_text, garbled_names
 
 NAME = "P&Q<b>x</b><img src='none.png'>"
 GUI = Path(hvgui.__file__).parent / "gui"

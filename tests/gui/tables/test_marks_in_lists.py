@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.model.bridge import Bridge
@@ -14,10 +13,11 @@ from hvgui.gui.tables.cells import Gauge
 from hvgui.gui.tables.network_columns import SWITCH_TABLE
 from hvgui.gui.tables.storage_columns import VOLUME_TABLE
 from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, stored_file_rows, table_for
-from mock_session import MockSession
-from space_labs import add_foreign_files, cluster_with, guest_of
-from storage_labs import VOLUME1, VOLUME2
-from withheld_facts import with_failed_query
+from tests.harness.clusters.space_labs import add_foreign_files, cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.inventories.withheld_facts import with_failed_query
+from tests.harness.window.mock_session import MockSession
 
 
 @pytest.fixture

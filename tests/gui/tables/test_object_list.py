@@ -37,7 +37,7 @@ from hvgui.gui.tables.object_list import ObjectList
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.trends import Trends
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from scripted_session import sample
+from tests.harness.window.scripted_session import sample
 
 VMS = Ref(Kind.SERVICES)
 COLUMNS = [column.id for column in VM_TABLE.columns]

@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.model.labels.storage import disk_text
 from hvgui.gui.tables.cells import Lettering
-from storage_labs import busy_guest, storage_record
+from tests.harness.engine.storage_labs import busy_guest, storage_record
 
 
 def test_a_lost_shared_disk_is_called_detached() -> None:

@@ -36,7 +36,7 @@ from hvgui.gui.tables.stored_files import table_for
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 TABLES = [(kind, table, rows) for kind, page in PAGES.items() if kind not in OF_PEOPLE for table, rows in page.tables]
 ONE_OF_EACH = [

@@ -10,7 +10,6 @@ from PySide6.QtCore import QObject, QPersistentModelIndex, Qt
 from PySide6.QtTest import QAbstractItemModelTester
 from pytestqt.qtbot import QtBot
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
@@ -31,8 +30,9 @@ from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_of_mime
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.nodes.servers import NewServer
-from mock_session import MockSession
-from scripted_session import sample
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.window.mock_session import MockSession
+from tests.harness.window.scripted_session import sample
 
 
 @pytest.fixture

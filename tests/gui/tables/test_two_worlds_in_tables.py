@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from every_dialog import every_object
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
@@ -22,9 +21,8 @@ from hvgui.gui.model.labels.sources import marks_of
 from hvgui.gui.model.objects import Ref, exists
 from hvgui.gui.tables.stored_files import StoredFileTable, table_for
 from hvgui.requests.core.request import Request
-from mock_session import MockSession
-from read_in_full import imported
-from two_worlds import (
+from tests.harness.inventories.read_in_full import imported
+from tests.harness.inventories.two_worlds import (
     ENTERED_SPEED,
     PARTIAL_INVENTORIES,
     Json,
@@ -34,6 +32,8 @@ from two_worlds import (
     record_of,
     unmarked_differences,
 )
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.mock_session import MockSession
 
 
 def _cells(view: ClusterView, ref: Ref) -> Iterator[Shown]:

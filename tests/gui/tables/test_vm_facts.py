@@ -17,7 +17,7 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.menus.palette_model import PaletteModel
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
+from tests.harness.inventories.realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
 
 MARKUP = "<b>Secret</b> &lt; <img src=x>"
 COLUMNS = [column.id for column in VM_TABLE.columns]

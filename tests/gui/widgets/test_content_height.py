@@ -6,10 +6,10 @@ from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QComboBox, QDialog, QListWidget
 from pytestqt.qtbot import QtBot
 
-from blank_room import blank_height
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.content_height import MIN_HEIGHT, ContentHeight
 from hvgui.gui.widgets.controls import vbox
+from tests.harness.window.blank_room import blank_height
 
 _FULL_SIZE = QSize(500, 700)
 

@@ -46,7 +46,7 @@ from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.vms.gpus import SetGpus
 from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 
 @pytest.fixture

@@ -21,9 +21,9 @@ from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import RenameVm
-from mock_session import MockSession
-from pasted_text import copied
-from runbook_labs import OFF, record_of
+from tests.harness.runbooks.pasted_text import copied
+from tests.harness.runbooks.runbook_labs import OFF, record_of
+from tests.harness.window.mock_session import MockSession
 
 
 def _rename(window: MainWindow, *remarks: Remark) -> RequestQuestion:

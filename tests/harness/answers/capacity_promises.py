@@ -25,7 +25,7 @@ from hvgui.lab.capacity.options import apply_stages
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.failover_rules.usual_peak import UsualPeak
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
-from tight_clusters import tight_cluster
+from tests.harness.clusters.tight_clusters import tight_cluster
 
 TODAY = date(2026, 11, 25)
 

@@ -37,7 +37,7 @@ from hvgui.lab.maintenance.can_lose import tolerance
 from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.verdicts.assessment import assess
-from less_knowledge import with_less_knowledge
+from tests.harness.inventories.less_knowledge import with_less_knowledge
 
 Json = dict[str, Any]
 _LOAD = re.compile(r"(\d+) % (?:of (?:its|the) processors|on \S+ after a failure)")

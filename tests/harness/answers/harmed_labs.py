@@ -24,8 +24,8 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from pool_labs import pool_record
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
 
 CONDITIONS = ("sound", "tight", "degraded")
 SUBJECT = VmId(0)

@@ -6,8 +6,8 @@ from collections import defaultdict
 from random import Random
 
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
-from small_cluster import small_record, small_vm
-from written_logs import MIDNIGHT_MS
+from tests.harness.answers.written_logs import MIDNIGHT_MS
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 RECORD = small_record(tuple(small_vm(number, number) for number in range(3)), nodes=3)
 NODES = [node.name for node in RECORD.nodes]

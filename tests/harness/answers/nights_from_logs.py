@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPart, IncidentPartKind, WhatHappened
 from hvgui.lab.incidents.from_logs.account import account_of_logs
-from seeded_nights import SeededNight
+from tests.harness.answers.seeded_nights import SeededNight
 
 ALL_LOGS = "all logs"
 HANDICAPS = (

@@ -11,7 +11,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.lab.incidents.from_readings.account import account_of_recording
 from hvgui.real_cluster.following.completing import completed
-from seeded_nights import SeededNight, TrueOutage
+from tests.harness.answers.seeded_nights import SeededNight, TrueOutage
 
 READING_SECONDS = 5
 

@@ -24,7 +24,7 @@ from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangCl
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailSan, RestoreLun, RestoreSan
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 FAILURES = ("power loss", "stop error", "partition", "lost storage", "requested restart", "service crash")
 KINDS = (*FAILURES, "two at once", "two at once", "patch night")

@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 NODE1, NODE2, NODE3, NODE4, NODE5, NODE6 = map(NodeId, range(6))
 

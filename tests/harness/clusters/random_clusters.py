@@ -16,7 +16,7 @@ from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, MIB
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 
 _OLD = Processor(features=("cmov", "sse", "sse2"))
 _SEEN = Processor().features

@@ -9,7 +9,7 @@ from hvgui.cluster.records.vms import VirtualMachine, memory_files
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB, TIB
-from storage_labs import VOLUME1, busy_guest, storage_record
+from tests.harness.engine.storage_labs import VOLUME1, busy_guest, storage_record
 
 
 def guest_of(number: int, gigabytes: int, volume: VolumeId = VOLUME1, growth: float = 0.0) -> VirtualMachine:

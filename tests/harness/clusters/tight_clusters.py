@@ -37,7 +37,7 @@ from hvgui.requests.failover_rules.refusals import refusal
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.one_more_vm import NMinus1Check
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 _OTHER_PRICES = (ReasonCode.NOT_CLUSTERED, ReasonCode.RULE_BROKEN, *OF_LOAD)
 WITH_WITNESS = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=r"\\files\witness")

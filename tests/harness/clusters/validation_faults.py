@@ -19,7 +19,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.generated import generate_cluster
-from pool_labs import pool_record
+from tests.harness.engine.pool_labs import pool_record
 
 LAST = NodeId(3)
 """The node that most faults affect."""

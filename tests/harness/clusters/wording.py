@@ -13,7 +13,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.maintenance import PatchNodes
-from small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
 
 MAX_LETTERS = 200
 NODES = 64

@@ -6,7 +6,6 @@ from random import Random
 
 from msgspec.structs import replace
 
-from engine_world import guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import LoadWatch
 from hvgui.cluster.records.changes import ClusterRecord
@@ -54,7 +53,8 @@ from hvgui.requests.nodes.random_failures import StopChaos
 from hvgui.requests.storage.pool import DisableStorageMaintenance, ReplaceDrive, RestoreDrive
 from hvgui.requests.storage.sans import PresentLun, RestoreLun, RestorePath, RestoreSan, SetSanLatency
 from hvgui.requests.vms.lifecycle import ResumeVm
-from pool_labs import should_be_online
+from tests.harness.engine.engine_world import guest, lab_record
+from tests.harness.engine.pool_labs import should_be_online
 
 AFTERMATH_SECONDS = 3_600
 """The time that nodes need after a repair to boot, form the cluster and start all VMs."""

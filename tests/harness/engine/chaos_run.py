@@ -9,8 +9,6 @@ from random import Random
 import msgspec
 import numpy as np
 
-from chaos_labs import SAN, chaos_record, pool_chaos_record, settle, violations
-from expected_running import ExpectedRunning, waits_for_room
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.settings import RepairWait, Unmovable
 from hvgui.cluster.records.storage_pool import RepairSpeed
@@ -43,6 +41,8 @@ from hvgui.requests.storage.pool import DisableStorageMaintenance, EnableStorage
 from hvgui.requests.storage.sans import SetSanLatency
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.settings import SetAutomaticActions
+from tests.harness.engine.chaos_labs import SAN, chaos_record, pool_chaos_record, settle, violations
+from tests.harness.engine.expected_running import ExpectedRunning, waits_for_room
 
 
 class RunSettings(msgspec.Struct, frozen=True):

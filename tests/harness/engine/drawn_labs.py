@@ -6,7 +6,6 @@ from random import Random
 
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, NODE1, NODE2
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import Drive
@@ -23,9 +22,10 @@ from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from long_form import short_or_long
-from memory_labs import memory_record
-from random_guests import random_load, random_vm
+from tests.harness.engine.engine_world import CLIENTS, NODE1, NODE2
+from tests.harness.engine.memory_labs import memory_record
+from tests.harness.engine.random_guests import random_load, random_vm
+from tests.harness.long_form import short_or_long
 
 SECONDS = 2_400
 SEEDS, POOL_SEEDS = short_or_long((1, 2, 4, 6, 7), tuple(range(10))), (10, 11)

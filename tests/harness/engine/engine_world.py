@@ -30,7 +30,7 @@ from hvgui.engine.run import Outcome, advance_to
 from hvgui.engine.state.world import World
 from hvgui.requests.core.request import Request
 from hvgui.simulation import LabOperation, LabTask
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 
 NODE1, NODE2, NODE3 = NodeId(0), NodeId(1), NodeId(2)
 VM = VmId(0)

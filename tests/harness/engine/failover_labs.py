@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from engine_world import Lab, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel
@@ -31,7 +30,8 @@ from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterServ
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.servers import NewServer, RemoveServer, ServerLink, ServerPath
-from small_cluster import MIGRATION
+from tests.harness.clusters.small_cluster import MIGRATION
+from tests.harness.engine.engine_world import Lab, guest, lab_record
 
 ONE_OF_EACH_ON_THE_CLUSTER: tuple[Request, ...] = (
     PartitionNetwork(groups=((NodeId(0),), (NodeId(1),)), network=MIGRATION),

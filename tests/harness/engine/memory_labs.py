@@ -6,7 +6,6 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from engine_world import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -16,7 +15,8 @@ from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.engine.run import Outcome, apply
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.engine_world import Lab
 
 SP1 = PROFILES["2008 R2 SP1"]
 TODAY = replace(PROFILES["2019"], transport=Transport.TCP_IP, timings=SP1.timings, failures=SP1.failures)

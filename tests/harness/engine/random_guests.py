@@ -7,13 +7,13 @@ from random import Random
 
 from msgspec.structs import replace
 
-from engine_world import guest
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.physics.balloon import Rows
 from hvgui.engine.physics.guest_load import Curves, Use
-from memory_labs import dynamic_guest
+from tests.harness.engine.engine_world import guest
+from tests.harness.engine.memory_labs import dynamic_guest
 
 
 def _curve(random: Random, level: float) -> LoadCurve:

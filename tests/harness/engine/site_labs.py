@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from engine_world import guest
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
@@ -12,7 +11,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.units import TIB
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.engine_world import guest
 
 MIRRORED, NORTH, SOUTH = VolumeId(0), VolumeId(1), VolumeId(2)
 """The volumes, by the location of their SAN. SANs and LUNs have the same numbers."""

@@ -20,8 +20,8 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.engine.procedures.storage.disks import AddDisksProcedure
 from hvgui.engine.state.world import World
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from memory_labs import MemoryLab
-from storage_labs import OWN, VOLUME1, busy_guest, storage_record
+from tests.harness.engine.memory_labs import MemoryLab
+from tests.harness.engine.storage_labs import OWN, VOLUME1, busy_guest, storage_record
 
 VM = VmId(0)
 R2 = PROFILES["2008 R2 SP1"]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from engine_world import guest
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, San, VirtualDisk, Volume
 from hvgui.cluster.records.vm_settings import LoadCurve
@@ -44,7 +43,8 @@ from hvgui.requests.storage.shared_volumes import (
     TurnOnMaintenance,
     TurnOnRedirectedAccess,
 )
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.engine_world import guest
 
 SAN, VOLUME1, VOLUME2 = SanId(0), VolumeId(0), VolumeId(1)
 LUN1, LUN2, OWN, SPARE, SPARE2 = LunId(0), LunId(1), LunId(2), LunId(3), LunId(4)

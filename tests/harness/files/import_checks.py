@@ -19,8 +19,8 @@ from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, ScanRe
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.requests.core.problems import blockers
-from import_fuzzing import OUTSIDE
-from storage_labs import storage_record
+from tests.harness.engine.storage_labs import storage_record
+from tests.harness.files.import_fuzzing import OUTSIDE
 
 GUID = "00000000-0000-4000-8000-00000000c0de"
 

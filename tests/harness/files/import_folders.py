@@ -24,8 +24,8 @@ from hvgui.exchange.export.writing import export_vm
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
-from memory_labs import MemoryLab
-from storage_labs import VOLUME1, busy_guest, storage_record
+from tests.harness.engine.memory_labs import MemoryLab
+from tests.harness.engine.storage_labs import VOLUME1, busy_guest, storage_record
 
 VM = VmId(0)
 

@@ -15,8 +15,15 @@ from hvgui.exchange.files.sparse_files import has_data, make_sparse, set_length
 from hvgui.exchange.vhd import vhd_format, vhdx_format
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
-from import_folders import exp_export, exported, hyper_v_export, ovf_text, tar_of, world_with_snapshots
-from large_files import resize
+from tests.harness.files.import_folders import (
+    exp_export,
+    exported,
+    hyper_v_export,
+    ovf_text,
+    tar_of,
+    world_with_snapshots,
+)
+from tests.harness.files.large_files import resize
 
 OUTSIDE = "do not tell 7c1d"
 """Content outside the folder, which must never appear in a result."""

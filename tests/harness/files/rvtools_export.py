@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from workbook_writing import Cell, Rows
+from tests.harness.files.workbook_writing import Cell, Rows
 
 WIDTH = 70
 """Columns of the real vInfo sheet that hvgui doesn't read."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 import copy
 from collections.abc import Callable
 
-from collected_inventories import Json
-from dormant_conditions import sound
+from tests.harness.inventories.collected_inventories import Json
+from tests.harness.inventories.dormant_conditions import sound
 
 _STRANGER = "0badc0de-0000-4000-8000-000000000000"
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from hvgui.shipped import shipped_file
-from powershell_program import COMMAND, POWERSHELL, WHY_NOT, isolated, quotable
+from tests.harness.powershell.program import COMMAND, POWERSHELL, WHY_NOT, isolated, quotable
 
 COLLECTOR = quotable(shipped_file("collector/Collect-HvguiInventory.ps1"))
 MOCKS = quotable(Path(__file__).parents[2] / "exchange" / "data" / "cluster_mocks.ps1")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import copy
 
-from collected_inventories import GIB, Json
-from dormant_conditions import OTHER_TRANSPORT, Change, both, same_disk, setting, sound
 from hvgui.cluster.records.gaps import Topic
+from tests.harness.inventories.collected_inventories import GIB, Json
+from tests.harness.inventories.dormant_conditions import OTHER_TRANSPORT, Change, both, same_disk, setting, sound
 
 
 def complete(*, has_pool: bool = False) -> Json:

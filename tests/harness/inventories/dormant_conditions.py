@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from collected_inventories import GIB, Json, collected_by
+from tests.harness.inventories.collected_inventories import GIB, Json, collected_by
 
 Change = Callable[[Json], object]
 KESSEL = "b7e1c0de-0001-4000-8000-000000000001"

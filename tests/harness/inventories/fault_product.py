@@ -9,9 +9,6 @@ from itertools import combinations, product
 from pathlib import Path
 from typing import NamedTuple
 
-from collected_inventories import Json
-from contradictions import DOUBTS, complete
-from dormant_conditions import CRITICAL, KESSEL, NO_ADAPTER, VMMS_STOPPED, WARNINGS, Change, both, setting
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.severity import HealthSeverity
@@ -27,7 +24,19 @@ from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.move_warnings import workgroup_problems
 from hvgui.requests.findings.join import endangering
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from less_knowledge import FAILURES
+from tests.harness.inventories.collected_inventories import Json
+from tests.harness.inventories.contradictions import DOUBTS, complete
+from tests.harness.inventories.dormant_conditions import (
+    CRITICAL,
+    KESSEL,
+    NO_ADAPTER,
+    VMMS_STOPPED,
+    WARNINGS,
+    Change,
+    both,
+    setting,
+)
+from tests.harness.inventories.less_knowledge import FAILURES
 
 _FOLDER = "C:\\ClusterStorage\\Lager\\"
 _DISK = "vms.0.HardDrives.0"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from measured_inventories import guid, inventory, vm
+from tests.harness.inventories.measured_inventories import guid, inventory, vm
 
 NIGHT = datetime(2026, 11, 21, 21, tzinfo=UTC)
 """A Saturday, four days before the cluster is read."""

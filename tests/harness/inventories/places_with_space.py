@@ -9,7 +9,7 @@ from typing import Any
 from hvgui import Lab
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room
 from hvgui.cluster.values.units import GIB
-from measured_inventories import inventory, vm
+from tests.harness.inventories.measured_inventories import inventory, vm
 
 SIZE_BYTES = 1_000 * GIB
 FOLDERS = {

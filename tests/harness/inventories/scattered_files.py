@@ -6,7 +6,7 @@ from collections.abc import Callable
 from copy import deepcopy
 
 from hvgui.cluster.values.units import GIB
-from read_in_full import VOLUME, Json, disk_entry, full_inventory, vm_in
+from tests.harness.inventories.read_in_full import VOLUME, Json, disk_entry, full_inventory, vm_in
 
 OWN_FOLDER = r"C:\Guests"
 """Where ELM has the VM LOCAL. No other node has that folder."""

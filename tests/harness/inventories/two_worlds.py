@@ -20,8 +20,6 @@ from unittest import mock
 from msgspec import Struct
 from msgspec.structs import fields, replace
 
-from broken_chains import give_checkpoints
-from collected_inventories import collected_by
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.knowledge.figures import NOTE_BEGINNING
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
@@ -35,8 +33,10 @@ from hvgui.lab.importing.finishing import finished
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.corrections import CorrectSanSpeed
-from long_form import short_or_long
-from read_in_full import disk_entry, full_inventory, vm_in
+from tests.harness.inventories.broken_chains import give_checkpoints
+from tests.harness.inventories.collected_inventories import collected_by
+from tests.harness.inventories.read_in_full import disk_entry, full_inventory, vm_in
+from tests.harness.long_form import short_or_long
 
 Json = dict[str, Any]
 T = TypeVar("T")

@@ -17,7 +17,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage_pool import Drive
 from hvgui.exchange.inventory.reading import read_inventory
-from mock_state import State, state_of
+from tests.harness.powershell.mock_state import State, state_of
 
 _CPU = Cpu("Intel(R) Xeon(R) Gold 6226R CPU @ 2.90GHz", "GenuineIntel", 16)
 _NAMES = ("DC1", "DC2", "Anna\u2019s [1]", "WEB", "$x; `y", "FILES")

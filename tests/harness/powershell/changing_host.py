@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from collector_runs import QUIET, module
-from host_mocks import host_variables
-from powershell_program import command_with, quotable
+from tests.harness.inventories.collector_runs import QUIET, module
+from tests.harness.powershell.host_mocks import host_variables
+from tests.harness.powershell.program import command_with, quotable
 
 _MOCKS = quotable(Path(__file__).with_name("mock_changing_host.ps1"))
 _BUILT_IN = (

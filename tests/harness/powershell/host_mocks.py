@@ -6,8 +6,8 @@ import json
 from pathlib import Path
 from typing import Any
 
-from collector_runs import module
-from powershell_program import quotable
+from tests.harness.inventories.collector_runs import module
+from tests.harness.powershell.program import quotable
 
 HOST_MOCKS = quotable(Path(__file__).with_name("mock_host.ps1"))
 """A script's session must dot-source it, and have the folder of `host_modules` as its PSModulePath."""

@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.requests.core.cmdlet_modules import qualified_name
-from powershell_program import COMMAND, POWERSHELL, isolated, quotable
-from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
+from tests.harness.powershell.program import COMMAND, POWERSHELL, isolated, quotable
+from tests.harness.powershell.releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
 
 PWSH = POWERSHELL
 _CLUSTER = quotable(Path(__file__).with_name("mock_cluster.ps1"))

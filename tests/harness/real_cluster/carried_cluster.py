@@ -25,8 +25,8 @@ from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from scripted_cluster import small_record
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.scripted_cluster import small_record
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 VALUES = {"ExportFolder": "C:\\ClusterStorage\\Volume1\\Bob's $(exports); [1]\\Model"}
 TWIN_NAME = "O'Neil\u2019s $(Stop-VM *); [1] #"

@@ -12,8 +12,8 @@ from hvgui.real_cluster.checking.report import ConnectionReport, OnProgress
 from hvgui.real_cluster.powershell.lines import ScriptQuestion
 from hvgui.real_cluster.powershell.script_process import OnOutput
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from scripted_cluster import ImitatedScript, small_record
-from simulated_wmi import SimulatedWmi
+from tests.harness.real_cluster.scripted_cluster import ImitatedScript, small_record
+from tests.harness.real_cluster.simulated_wmi import SimulatedWmi
 
 
 class CheckedCluster:

@@ -8,11 +8,11 @@ from contextlib import contextmanager
 from pathlib import Path
 from unittest.mock import patch
 
-from collector_runs import COLLECTOR, QUIET
 from hvgui.exchange.inventory import collector
 from hvgui.real_cluster.powershell.script_process import ScriptProcess
 from hvgui.real_cluster.powershell.source import PowerShellSource
-from powershell_program import command_with
+from tests.harness.inventories.collector_runs import COLLECTOR, QUIET
+from tests.harness.powershell.program import command_with
 
 FIRST_VM = "aaaaaaaa-0000-4000-8000-000000000001"
 """It runs on HV1."""

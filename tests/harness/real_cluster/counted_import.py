@@ -13,8 +13,8 @@ from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.real_cluster.steps.proposal import proposal_from_state
 from hvgui.requests.vms.import_and_clone import ImportVm
-from mock_cluster import MockCluster
-from scripted_steps import RealStepScript
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.real_cluster.scripted_steps import RealStepScript
 
 EXPORT_FOLDER = "C:\\ClusterStorage\\Volume1\\Exports\\Model"
 

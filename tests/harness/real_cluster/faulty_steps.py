@@ -12,16 +12,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from carried_cluster import (
-    CHECKPOINT_NAME,
-    COPY_NAME,
-    DISK_NAME,
-    KINDS,
-    CarriedCluster,
-    chosen_vm,
-    request_of,
-    twin_record,
-)
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import Priority, VmState
@@ -31,8 +21,18 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.step_list import carried_steps
 from hvgui.requests.migration.live_migration import LiveMigrate
-from scripted_steps import Break, ScriptedSender, StepScript
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.carried_cluster import (
+    CHECKPOINT_NAME,
+    COPY_NAME,
+    DISK_NAME,
+    KINDS,
+    CarriedCluster,
+    chosen_vm,
+    request_of,
+    twin_record,
+)
+from tests.harness.real_cluster.scripted_steps import Break, ScriptedSender, StepScript
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 CUT, POWERSHELL, HVGUI = FAULTS = ("cut", "powershell", "hvgui")
 SEVERAL = "several migrations"

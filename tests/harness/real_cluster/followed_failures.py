@@ -35,8 +35,8 @@ from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwor
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
-from less_knowledge import FAILURES
-from stepped_source import SteppedSource
+from tests.harness.inventories.less_knowledge import FAILURES
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 _JUMPS_SECONDS = (-86_400, -3_600, -20, 3_600, 400 * 86_400)
 _USUAL_FAILURES = ("Get-VMHardDiskDrive", "Get-VHD", ": VMs", ": node", "Get-VMNetworkAdapter", "WMI")

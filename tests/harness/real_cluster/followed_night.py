@@ -9,7 +9,7 @@ from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.cluster.values.ids import NodeId
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 READING_SECONDS = 10
 VICTIM = NodeId(1)

@@ -27,8 +27,8 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.senders import PracticeSender, StepSender
 from hvgui.requests.core.request import Request
-from lockstep import LockstepBot
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.window.lockstep import LockstepBot
 
 
 class FollowedWindow:

@@ -19,7 +19,6 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol
 
-from collector_runs import QUIET
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.building.samples import (
@@ -39,8 +38,9 @@ from hvgui.real_cluster.powershell.script_process import SCRIPT_NAME, OnOutput, 
 from hvgui.real_cluster.powershell.source import PowerShellSource
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.shipped import shipped_file
-from powershell_program import command_with
-from simulated_wmi import SimulatedWmi, Table
+from tests.harness.inventories.collector_runs import QUIET
+from tests.harness.powershell.program import command_with
+from tests.harness.real_cluster.simulated_wmi import SimulatedWmi, Table
 
 SCRIPT = shipped_file(f"collector/{SCRIPT_NAME}")
 Tables = Callable[[str, str], Table]

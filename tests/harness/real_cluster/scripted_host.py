@@ -2,8 +2,8 @@
 
 from hvgui.cluster.values.units import GIB
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from one_host import desktop, host_record
-from scripted_cluster import ScriptedCluster
+from tests.harness.inventories.one_host import desktop, host_record
+from tests.harness.real_cluster.scripted_cluster import ScriptedCluster
 
 _NO_NAMESPACE = {"id": "HRESULT 0x8004100e,GetCimInstanceCommand", "category": "MetadataError", "message": "Nein."}
 _RUNNING = {"Started": True, "StartMode": "Auto"}

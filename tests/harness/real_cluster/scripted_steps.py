@@ -36,9 +36,9 @@ from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from mock_cluster import MockCluster
-from mock_state import State, state_of, vm_state
-from stepped_source import SteppedSource
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.powershell.mock_state import State, state_of, vm_state
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 SENDING = "hvgui-step sending\n"
 NO_CONNECTION = "The RPC server is unavailable."

@@ -8,7 +8,7 @@ from typing import Any
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, OnCollectorStep, PartKind
 from hvgui.real_cluster.powershell.configuration_reader import _ClosedError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from scripted_cluster import ScriptedCluster
+from tests.harness.real_cluster.scripted_cluster import ScriptedCluster
 
 
 class SlowlyCollected(ScriptedCluster):

@@ -19,7 +19,7 @@ from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.vms.lifecycle import SaveVm
-from realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
+from tests.harness.inventories.realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
 
 Spoil = Callable[[Json], None]
 _DVD_SLOT = (Controller.SCSI, 0, 1)

@@ -8,9 +8,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from collected_inventories import GIB, Json
-from dormant_conditions import CRITICAL, NO_ADAPTER, NOTES, OF_POOL, WARNINGS, Change, both, setting
-from fault_product import OBSTACLES, imported, spoiled
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
@@ -43,7 +40,19 @@ from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetDvdDrive, SetNotes
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot
-from migration_cases import CASES
+from tests.harness.inventories.collected_inventories import GIB, Json
+from tests.harness.inventories.dormant_conditions import (
+    CRITICAL,
+    NO_ADAPTER,
+    NOTES,
+    OF_POOL,
+    WARNINGS,
+    Change,
+    both,
+    setting,
+)
+from tests.harness.inventories.fault_product import OBSTACLES, imported, spoiled
+from tests.harness.request_cases.migration_cases import CASES
 
 _START, _WRITE, _REWRITE = {RequestAction.START}, {RequestAction.WRITE}, {RequestAction.REWRITE}
 _MOVE = {RequestAction.MOVE_AWAY, RequestAction.MOVE_TO}

@@ -39,7 +39,7 @@ from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetAutomaticActions, SetCheckpointType
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot
-from withheld_facts import cluster_of, sound_inventory
+from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory
 
 Json = dict[str, Any]
 VM = VmId(0)

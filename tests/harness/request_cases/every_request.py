@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from failover_labs import ONE_OF_EACH_ON_THE_CLUSTER
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, LoadWatch, WatchMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
@@ -126,8 +125,9 @@ from hvgui.requests.vms.snapshots import (
     RevertVm,
     TakeSnapshot,
 )
-from small_cluster import MIGRATION, small_vm
-from storage_labs import ONE_OF_EACH_ON_STORAGE
+from tests.harness.clusters.small_cluster import MIGRATION, small_vm
+from tests.harness.engine.failover_labs import ONE_OF_EACH_ON_THE_CLUSTER
+from tests.harness.engine.storage_labs import ONE_OF_EACH_ON_STORAGE
 
 VM, NODE = VmId(0), NodeId(0)
 _ON_LIFE = (StartVm, TurnOffVm, ShutDownVm, ResetVm, PauseVm, SaveVm, ResumeVm, DeleteSavedState)

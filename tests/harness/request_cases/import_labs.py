@@ -13,7 +13,7 @@ from hvgui.exchange.imports.found_vms import FoundVm
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.requests.vms.import_and_clone import ImportVm
-from mock_state import State, vm_state
+from tests.harness.powershell.mock_state import State, vm_state
 
 NEW_ID = "11111111-2222-4333-8444-555555555555"
 EXPORT_FOLDER = "C:\\ClusterStorage\\Volume2\\Exports\\Model"

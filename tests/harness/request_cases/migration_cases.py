@@ -14,7 +14,12 @@ from hvgui import Lab
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.migration.live_migration import LiveMigrate
-from realistic_inventory import host_entry, realistic_inventory, vm_entry, write_realistic_inventory
+from tests.harness.inventories.realistic_inventory import (
+    host_entry,
+    realistic_inventory,
+    vm_entry,
+    write_realistic_inventory,
+)
 
 ERP, WEB = VmId(0), VmId(1)
 OAK, ELM, ASH = NodeId(0), NodeId(1), NodeId(2)

@@ -11,8 +11,8 @@ from hvgui.exchange.runbook.pasting import copied_requests
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.vms.import_and_clone import ImportVm
-from mock_state import State, state_of, vm_state
-from runbook_cases import NEW_ID
+from tests.harness.powershell.mock_state import State, state_of, vm_state
+from tests.harness.runbooks.runbook_cases import NEW_ID
 
 FAILS = "guard fails"
 """Marks in the list of commands where the failing guard was reached."""

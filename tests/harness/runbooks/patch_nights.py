@@ -14,10 +14,10 @@ from hvgui.cluster.records.settings import RepairWait
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
-from mock_cluster import MockCluster, Run
-from mock_state import differences
-from pool_labs import pool_record
-from runbook_labs import Rehearsed, rehearsed
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.powershell.mock_state import differences
+from tests.harness.runbooks.runbook_labs import Rehearsed, rehearsed
 
 _CTRL_C = 130
 _INSTALL = "$Real.nodes.Values.Where({ -not $_.isMember }).ForEach({ $_.BuildNumber = 30000 })"

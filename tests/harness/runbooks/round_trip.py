@@ -13,8 +13,8 @@ from hvgui.exchange.runbook.script import runbook_script
 from hvgui.lab.batch.runbook import runbook_of
 from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.file.schema import decompress_state
-from mock_cluster import MockCluster, Run
-from mock_state import State, differences, state_of
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.powershell.mock_state import State, differences, state_of
 
 if TYPE_CHECKING:
     from hvgui.gui.shell.application import Application

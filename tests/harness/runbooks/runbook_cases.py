@@ -6,7 +6,6 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from engine_world import MIGRATION, NODE1, NODE2, NODE3
 from hvgui.cluster.records.balancing import (
     BalancerLevel,
     BalancerMode,
@@ -131,9 +130,10 @@ from hvgui.requests.vms.settings import (
     UpdateVmVersion,
 )
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
-from pool_labs import pool_record
-from runbook_labs import ALONE, ALONE_OFF, LOOSE, OFF, RUNS, machine, record_of
-from storage_labs import SAN, SPARE, VOLUME1, VOLUME2
+from tests.harness.engine.engine_world import MIGRATION, NODE1, NODE2, NODE3
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.engine.storage_labs import SAN, SPARE, VOLUME1, VOLUME2
+from tests.harness.runbooks.runbook_labs import ALONE, ALONE_OFF, LOOSE, OFF, RUNS, machine, record_of
 
 OLD = "2008 R2 SP1"
 _DATA = (Controller.SCSI, 0, 0)

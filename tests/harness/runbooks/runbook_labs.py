@@ -6,7 +6,6 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
-from engine_world import Lab, guest
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGaps
@@ -21,8 +20,9 @@ from hvgui.exchange.runbook.script import runbook_script
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.requests.core.request import Request
-from mock_state import State, state_of
-from storage_labs import VOLUME1, VOLUME2, storage_record
+from tests.harness.engine.engine_world import Lab, guest
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, storage_record
+from tests.harness.powershell.mock_state import State, state_of
 
 RUNS, OFF, ALONE, ALONE_OFF = (VmId(number) for number in range(4))
 """Two clustered VMs and two on a local disk."""

@@ -16,8 +16,6 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
-from ailing_mocks import AilingCluster, ailing_cluster, drive_state, server_state
-from collector_runs import COLLECTOR
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import DriveState
@@ -51,9 +49,11 @@ from hvgui.requests.storage.pool import AddDrives, ReplaceDrive
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
-from mock_cluster import MockCluster, Run
-from mock_state import State, differences, state_of
-from random_requests import random_request
+from tests.harness.inventories.collector_runs import COLLECTOR
+from tests.harness.powershell.ailing_mocks import AilingCluster, ailing_cluster, drive_state, server_state
+from tests.harness.powershell.mock_cluster import MockCluster, Run
+from tests.harness.powershell.mock_state import State, differences, state_of
+from tests.harness.request_cases.random_requests import random_request
 
 OPTIONS = ("shrink", "memory", "nodes", "drives", "storage", "replacement", "new-vms")
 """Every second seed applies one of these kinds, each in its turn."""

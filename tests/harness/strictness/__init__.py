@@ -9,8 +9,8 @@ Qt isn't imported until a test needs it, so the engine's tests start quickly and
 
 from __future__ import annotations
 
-from strictness.expectations import expect_log, expect_qt_message
-from strictness.plugin import (
+from tests.harness.strictness.expectations import expect_log, expect_qt_message
+from tests.harness.strictness.plugin import (
     pytest_cmdline_main,
     pytest_collection_modifyitems,
     pytest_configure,

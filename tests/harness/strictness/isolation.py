@@ -100,7 +100,7 @@ def use_fork_server() -> None:
     original = multiprocessing.get_context
     forking = original("forkserver")
     # The server may lack pytest's search path, and its folder is that of whichever test starts it.
-    harness = str(Path(__file__).parents[1])
-    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, (os.environ.get("PYTHONPATH"), harness)))
-    forking.set_forkserver_preload(["warm_worker"])
+    checkout = str(Path(__file__).parents[3])
+    os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, (os.environ.get("PYTHONPATH"), checkout)))
+    forking.set_forkserver_preload(["tests.harness.warm_worker"])
     multiprocessing.get_context = lambda method=None: forking if method == "spawn" else original(method)

@@ -13,14 +13,14 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from strictness.expectations import log_messages, qt_messages
-from strictness.garbage import Garbage
-from strictness.isolation import PrivateHome, use_fork_server, use_hypothesis_profile
-from strictness.surroundings import hide_installed_fonts, use_neutral_surroundings
-from strictness.threads import ThreadWatch
+from tests.harness.strictness.expectations import log_messages, qt_messages
+from tests.harness.strictness.garbage import Garbage
+from tests.harness.strictness.isolation import PrivateHome, use_fork_server, use_hypothesis_profile
+from tests.harness.strictness.surroundings import hide_installed_fonts, use_neutral_surroundings
+from tests.harness.strictness.threads import ThreadWatch
 
 if TYPE_CHECKING:
-    from strictness.windows import QtWatch
+    from tests.harness.strictness.windows import QtWatch
 
 _FOLDERS_WITH_QT = {"gui", "stories"}
 _FIXTURES_WITH_QT = {"qtbot", "qapp", "qtmodeltester", "expect_qt_message"}
@@ -41,7 +41,7 @@ class Watch:
         """Load pytest-qt, which was disabled at startup, and start the Qt checks. A second call does nothing."""
         if self.qt is not None:
             return
-        from strictness.windows import QtWatch, wait_patiently  # noqa: PLC0415  imports Qt
+        from tests.harness.strictness.windows import QtWatch, wait_patiently  # noqa: PLC0415  imports Qt
 
         self.qt = QtWatch()
         wait_patiently()

@@ -13,7 +13,7 @@ import weakref
 from collections.abc import Callable
 from typing import Any
 
-from strictness.origins import origin
+from tests.harness.strictness.origins import origin
 
 # How long something that is about to end may take; the tests of this harness do not wait that long.
 GRACE_SECONDS = float(os.environ.get("STRICTNESS_GRACE_SECONDS", "20"))

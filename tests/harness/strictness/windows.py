@@ -24,11 +24,11 @@ from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QToolTip, QWidget
 from pytestqt.qtbot import QtBot
 
-from strictness.expectations import IGNORED_QT_MESSAGES, qt_messages
-from strictness.garbage import collect_all, collect_young
-from strictness.holders import held_by
-from strictness.origins import origin
-from strictness.threads import GRACE_SECONDS
+from tests.harness.strictness.expectations import IGNORED_QT_MESSAGES, qt_messages
+from tests.harness.strictness.garbage import collect_all, collect_young
+from tests.harness.strictness.holders import held_by
+from tests.harness.strictness.origins import origin
+from tests.harness.strictness.threads import GRACE_SECONDS
 
 _GRACE_MS = round(GRACE_SECONDS * 1000)
 _PATIENCE_MS = 60_000

@@ -33,7 +33,7 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.shell.application import Application
-from lockstep import LockstepBot, finish_deferred_work
+from tests.harness.window.lockstep import LockstepBot, finish_deferred_work
 
 _WITH_A_DIALOG_BESIDE_PAGES = ("vm.live-migrate-ask", "cluster.balance")
 _LEAVE_THE_LAB = ("file.quit", "file.close", "file.sample", "file.recent", "view.", "time.play", "edit.")

@@ -8,7 +8,6 @@ from PySide6.QtCore import QModelIndex
 from PySide6.QtWidgets import QAbstractButton, QMenu, QTabBar, QWidget
 from shiboken6 import isValid
 
-from every_dialog import dialogs_of, wait_for_all_work
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
@@ -16,9 +15,10 @@ from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_menus import ChoiceMenu, LaidOutMenu, ReasonRow
 from hvgui.gui.shell.menus.command_palette import entries
 from hvgui.gui.widgets.answer_view import DetailLinks
-from lockstep import LockstepBot
-from shown_things import shown_in
-from two_worlds import Shown
+from tests.harness.inventories.two_worlds import Shown
+from tests.harness.window.every_dialog import dialogs_of, wait_for_all_work
+from tests.harness.window.lockstep import LockstepBot
+from tests.harness.window.shown_things import shown_in
 
 
 def rows_of_tree(app: Application, parent: QModelIndex | None = None) -> Iterator[Ref]:

@@ -6,7 +6,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.shell.application import Application
-from user_actions import run_command, visible_widget
+from tests.harness.window.user_actions import run_command, visible_widget
 
 
 def open_failure(app: Application, page: str = "") -> FailureDialog:

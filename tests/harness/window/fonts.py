@@ -16,7 +16,7 @@ import pytest
 from PySide6.QtGui import QFont, QFontDatabase
 from PySide6.QtWidgets import QApplication
 
-from strictness.surroundings import FONT_FOLDER, OWN_FAMILY, OWN_FIXED_FAMILY
+from tests.harness.strictness.surroundings import FONT_FOLDER, OWN_FAMILY, OWN_FIXED_FAMILY
 
 _POINTS = 9
 _INSTALLED_FOLDERS = ("/usr/share/fonts", "/usr/local/share/fonts", "/Library/Fonts", "C:/Windows/Fonts")

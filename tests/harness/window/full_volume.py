@@ -11,8 +11,8 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
-from newcomer import Newcomer
-from user_actions import select_object
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import select_object
 
 _FULL_SHARE = 0.98
 _SKIP_SECONDS = 600

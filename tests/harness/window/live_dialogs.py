@@ -7,13 +7,13 @@ from PySide6.QtCore import QPoint, QRect, Qt
 from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QMenu, QPushButton
 
-from cut_text import cut_texts
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
 from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.graph_dialog import SIZE
-from user_actions import select_object
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.user_actions import select_object
 
 
 def right_click(qtbot, app, ref, entry):

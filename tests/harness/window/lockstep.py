@@ -35,7 +35,7 @@ from hvgui.lab.running import engine_loop, session
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.outbox import Outbox
 from hvgui.lab.workers.pacing import Pacer
-from patience import PATIENCE_SECONDS, Patience, what_was_seen
+from tests.harness.window.patience import PATIENCE_SECONDS, Patience, what_was_seen
 
 _STEP_SECONDS = 0.25
 """The real time that a step stands for. The clock moves by this times its speed, and shorter timers fire."""

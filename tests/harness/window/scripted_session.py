@@ -24,7 +24,7 @@ from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
 from hvgui.lab.forecasts.storage import Variant
 from hvgui.lab.messages.frames import Forecast, Frame, Opening, Pace, Receipt, Span
 from hvgui.requests.core.request import Request
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 LINK = 117.7e6
 THRESHOLD = 35_310_000

@@ -39,8 +39,8 @@ from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.source_tag import SourceTag
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.request import Request
-from lockstep import LockstepBot
-from two_worlds import Shown, record_of, sentences
+from tests.harness.inventories.two_worlds import Shown, record_of, sentences
+from tests.harness.window.lockstep import LockstepBot
 
 _TEXT_ROLES = (Qt.ItemDataRole.DisplayRole, Qt.ItemDataRole.ToolTipRole, Qt.ItemDataRole.AccessibleTextRole)
 _FIGURE = re.compile(r"(?<![\w.])\d")

@@ -19,7 +19,7 @@ from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.question import QuestionDialog
-from lockstep import finish_deferred_work
+from tests.harness.window.lockstep import finish_deferred_work
 
 W = TypeVar("W", bound=QWidget)
 

@@ -9,13 +9,13 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from broken_chains import BROKEN_CHAINS, can_have_checkpoints, give_checkpoints
-from collected_inventories import Json
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.lab.running.session import Session
-from imperfect_inventories import imperfect_readings, lose_parts
+from tests.harness.inventories.broken_chains import BROKEN_CHAINS, can_have_checkpoints, give_checkpoints
+from tests.harness.inventories.collected_inventories import Json
+from tests.harness.inventories.imperfect_inventories import imperfect_readings, lose_parts
 
 _INVENTORIES = Path(__file__).resolve().parents[2] / "data" / "inventories"
 

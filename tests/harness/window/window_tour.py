@@ -22,7 +22,6 @@ from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QDialog, QTabWidget, QWidget
 from shiboken6 import isValid
 
-from every_dialog import every_object
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
@@ -51,8 +50,16 @@ from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.workers.pacing import DutyCycle
-from strictness.wrappers import wrapped_items
-from user_actions import cluster_of, label_text, main_button, select_object, visible_page, visible_widget
+from tests.harness.strictness.wrappers import wrapped_items
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.user_actions import (
+    cluster_of,
+    label_text,
+    main_button,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 W = TypeVar("W", bound=QWidget)
 _PATIENCE_SECONDS = 180.0

@@ -40,7 +40,6 @@ from PySide6.QtWidgets import (
 )
 from shiboken6 import isValid
 
-from freeze_watch import FreezeWatch
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.gui.commands.availability import verdict
@@ -60,8 +59,9 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from walked_labs import ImportedLab, WalkedLab
-from window_tour import Tour
+from tests.harness.window.freeze_watch import FreezeWatch
+from tests.harness.window.walked_labs import ImportedLab, WalkedLab
+from tests.harness.window.window_tour import Tour
 
 T = TypeVar("T")
 _LEFT_OUT = frozenset(

@@ -32,8 +32,8 @@ from hvgui.requests.storage.pool import FailDrive, RestoreDrive
 from hvgui.requests.storage.sans import FailPath, FailSan, RestorePath, RestoreSan
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.simulation.named_requests import requests_named
-from long_form import short_or_long
-from random_requests import random_request
+from tests.harness.long_form import short_or_long
+from tests.harness.request_cases.random_requests import random_request
 
 ACTIONS = 40
 _T = TypeVar("_T")

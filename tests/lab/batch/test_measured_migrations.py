@@ -24,8 +24,8 @@ from hvgui.lab.batch.measured_migrations import (
     read_measured,
     summarize_comparison,
 )
-from large_files import resize
-from long_form import short_or_long
+from tests.harness.files.large_files import resize
+from tests.harness.long_form import short_or_long
 
 MEASURED_FILE = Path(__file__).parents[2] / "data" / "measured_migrations.csv"
 

@@ -20,7 +20,7 @@ from hvgui.requests.failover.failover_policy import RemoveGroupSet
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.network.cluster_networks import HealNetwork
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 FOLDER = Path(__file__).parents[2] / "data" / "outcomes"
 

@@ -11,8 +11,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, VM, guest, lab_record
-from html_page import HtmlPage
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import RepairSpeed
@@ -50,8 +48,10 @@ from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.lifecycle import SaveVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from hvgui.requests.vms.settings import RenameVm, SetNotes
-from powershell_checker import check_powershell
-from runbook_labs import record_of
+from tests.harness.engine.engine_world import NODE1, NODE2, VM, guest, lab_record
+from tests.harness.files.html_page import HtmlPage
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.runbooks.runbook_labs import record_of
 
 NAME = "Anna\u2019s [1]"
 """Of the VM that moves."""

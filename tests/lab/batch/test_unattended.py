@@ -15,7 +15,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import PauseVm
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 
 @pytest.fixture

@@ -11,7 +11,6 @@ from typing import Any
 import msgspec
 import pytest
 
-from driven_lab import driven
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -20,6 +19,7 @@ from hvgui.lab.batch.verification import verify
 from hvgui.lab.file.schema import compress_state, decompress_state
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
+from tests.harness.engine.driven_lab import driven
 
 
 @pytest.fixture

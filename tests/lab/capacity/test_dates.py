@@ -7,7 +7,6 @@ from datetime import timedelta
 
 import pytest
 
-from capacity_promises import TODAY, forecast_and_truth
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_readings import Readings, daily_series
 from hvgui.cluster.results.capacity import CapacityResource, growth_factor
@@ -17,7 +16,8 @@ from hvgui.cluster.values.calendar import MONTH_DAYS
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.capacity.report import MORE_HISTORY, capacity_report
 from hvgui.lab.health.check import first_look
-from small_cluster import small_record, small_vm
+from tests.harness.answers.capacity_promises import TODAY, forecast_and_truth
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
 def _days(used: list[float], limit: float) -> float:

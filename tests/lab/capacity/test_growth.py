@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from growth_histories import KINDS, TUNING, runway_and_truth
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, CapacityResource, SpareFor
@@ -26,7 +25,8 @@ from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.check import first_look, validate
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.validation.running import BY_ID, ValidationPlan
-from measured_inventories import READ_AT, imported, inventory, vm
+from tests.harness.answers.growth_histories import KINDS, TUNING, runway_and_truth
+from tests.harness.inventories.measured_inventories import READ_AT, imported, inventory, vm
 
 _SIZE_GIB = 10_000
 _Use = Callable[[int], float]

@@ -13,7 +13,7 @@ from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, Lim
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.capacity.report import capacity_report
-from one_host import half_read, host_file, host_record, server
+from tests.harness.inventories.one_host import half_read, host_file, host_record, server
 
 SMALL = NewVmSize(4 * GIB, 2, 50 * GIB)
 

@@ -31,7 +31,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from memory_labs import dynamic_guest, memory_record
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 
 pytestmark = pytest.mark.thorough
 

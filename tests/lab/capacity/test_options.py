@@ -11,7 +11,6 @@ from unittest import mock
 import pytest
 from msgspec.structs import replace
 
-from capacity_promises import TODAY
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import CapacityQuestion
@@ -27,7 +26,8 @@ from hvgui.lab.health.check import check_health
 from hvgui.requests.capacity_options import DrivesOption, MemoryOption, NewVmsOption, NodesOption, ReplacementOption
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.memory_and_processors import ResizeVm
-from measured_inventories import imported, inventory, on_saturday_night, vm, week
+from tests.harness.answers.capacity_promises import TODAY
+from tests.harness.inventories.measured_inventories import imported, inventory, on_saturday_night, vm, week
 
 QUESTION = CapacityQuestion(growth_percent=60, today=TODAY)
 

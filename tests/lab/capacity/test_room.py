@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from capacity_promises import broken_promises, cluster_with_room
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -22,8 +21,9 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.requests.verdicts.vm_room import RoomCounter
-from small_cluster import small_record, small_vm
-from tight_clusters import WITH_WITNESS
+from tests.harness.answers.capacity_promises import broken_promises, cluster_with_room
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.clusters.tight_clusters import WITH_WITNESS
 
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 

@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from driven_lab import DrivenLab, opened
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
@@ -26,6 +25,7 @@ from hvgui.lab.messages.frames import Receipt
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
+from tests.harness.engine.driven_lab import DrivenLab, opened
 
 WEB = VmId(1)
 STATES = (0, 30)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import hashlib
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -18,6 +17,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.random_failures import StartChaos
+from tests.harness.clusters.first_lab import first_lab
 
 KNOWN = {9: "9e1d75518bedb7c1"}
 """By generation, the digest of what happens in the night below."""

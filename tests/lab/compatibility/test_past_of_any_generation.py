@@ -11,7 +11,6 @@ from typing import Any
 
 import pytest
 
-from driven_lab import DrivenLab, driven
 from hvgui import cli
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -30,6 +29,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
+from tests.harness.engine.driven_lab import DrivenLab, driven
 
 LABS = Path(__file__).resolve().parents[2] / "data" / "labs"
 FILES, WEB = VmId(0), VmId(1)

@@ -11,7 +11,6 @@ from typing import Any
 import msgspec
 import pytest
 
-from driven_lab import driven, opened
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -30,6 +29,7 @@ from hvgui.lab.messages.errors import DamagedLabError, NewerLabError
 from hvgui.lab.running.session import Session
 from hvgui.requests.catalogue import AnyRequest
 from hvgui.requests.vms.lifecycle import PauseVm, SaveVm
+from tests.harness.engine.driven_lab import driven, opened
 
 LABS = Path(__file__).resolve().parents[2] / "data" / "labs"
 FACTS: dict[str, dict[str, Any]] = json.loads((LABS / "facts.json").read_text(encoding="utf-8"))["labs"]

@@ -10,13 +10,13 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from driven_lab import driven
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.lab.file import schema
 from hvgui.lab.file.reading import read_lab
 from hvgui.lab.file.recalculation import world_at
 from hvgui.requests.vms.settings import SetNotes
+from tests.harness.engine.driven_lab import driven
 
 DATA = Path(__file__).resolve().parents[2] / "data"
 ATTACHED_AGAIN = "disk-attached-again-0.7.hvlab"

@@ -6,13 +6,13 @@ from pathlib import Path
 
 import pytest
 
-from every_place import drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.failures.trial import FailureTrial, try_failure
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode
 from hvgui.requests.storage.sans import FailSan
+from tests.harness.answers.every_place import drawn_inventory, lab_of
 
 FIRST = NodeId(0)
 

@@ -8,7 +8,6 @@ from random import Random
 
 import pytest
 
-from every_place import drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.validation import Verdict
@@ -28,6 +27,7 @@ from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.lab.what_if.trial import requests_of, run_trial
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.sans import FailSan
+from tests.harness.answers.every_place import drawn_inventory, lab_of
 
 LONGER_THAN_ANY_TIMEOUT_NS = nanoseconds(45 * 60.0)
 """Paused VMs give up after half an hour. A VM that was left failed is only tried again after an hour."""

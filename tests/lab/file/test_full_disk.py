@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from driven_lab import driven
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VmId
 from hvgui.lab.batch.unattended import open_unattended
@@ -20,6 +19,7 @@ from hvgui.lab.file.upgrade import upgrade_file
 from hvgui.lab.messages.errors import DamagedLabError, LabError
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import PauseVm
+from tests.harness.engine.driven_lab import driven
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="limits on the size of files are POSIX's")
 LABS = Path(__file__).resolve().parents[2] / "data" / "labs"

@@ -21,7 +21,7 @@ from hvgui.cluster.values.units import MIB, NANOSECONDS
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 PATIENCE_SECONDS = 20.0
 

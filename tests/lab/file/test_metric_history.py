@@ -9,7 +9,6 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from first_lab import first_lab
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, NANOSECONDS
@@ -21,6 +20,7 @@ from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.metric_history import packed_between, read_node_metrics, read_vm_metrics, spacing_seconds
 from hvgui.lab.messages.frames import FigureHistory, VmFigures
 from hvgui.requests.vms.lifecycle import PauseVm
+from tests.harness.clusters.first_lab import first_lab
 
 ExpectLog = Callable[[str], AbstractContextManager[list[str]]]
 HOUR, DAY = 3_600, 86_400

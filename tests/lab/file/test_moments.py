@@ -17,7 +17,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from driven_lab import driven
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
@@ -29,6 +28,7 @@ from hvgui.lab.file import moments
 from hvgui.lab.file.patches import apply_patch, make_patch
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
+from tests.harness.engine.driven_lab import driven
 
 _T = TypeVar("_T")
 WEB = VmId(1)

@@ -11,7 +11,6 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -28,7 +27,8 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.network.cluster_networks import CutLink, RestoreLink, SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from long_form import short_or_long
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.long_form import short_or_long
 
 RECORD: ClusterRecord = first_lab()
 VMS = st.sampled_from([VmId(0), VmId(1), VmId(2)])

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from first_lab import first_lab
 from hvgui.lab.file.untouched import remove_if_untouched
 from hvgui.lab.running.session import Session
+from tests.harness.clusters.first_lab import first_lab
 
 
 def test_untouched_lab_is_removed_without_a_trace_once_it_is_closed(tmp_path: Path) -> None:

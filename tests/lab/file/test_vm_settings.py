@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from engine_world import VM, guest, lab_record
 from hvgui.cluster.records.vm_settings import DvdImage, IntegrationService
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.settings import SetDvdDrive, SetIntegrationServices, SetNotes
+from tests.harness.engine.engine_world import VM, guest, lab_record
 
 
 def test_settings_survive_reopening(tmp_path: Path) -> None:

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from engine_world import guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
@@ -19,7 +18,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.requests.nodes.failures import CrashNode
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.engine_world import guest, lab_record
 
 _NOVEMBER = Path(__file__).parents[2] / "data" / "inventories" / "november.json"
 

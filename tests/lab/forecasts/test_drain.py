@@ -5,8 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, Lab, guest
-from failover_labs import failover_lab
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.forecast import forecast, forecast_of
@@ -15,6 +13,8 @@ from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from tests.harness.engine.engine_world import NODE1, NODE2, Lab, guest
+from tests.harness.engine.failover_labs import failover_lab
 
 
 def _drained(lab: Lab) -> float:

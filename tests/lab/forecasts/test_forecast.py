@@ -13,7 +13,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from driven_lab import DrivenLab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VmState
@@ -37,8 +36,9 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
 from hvgui.requests.vms.lifecycle import PauseVm, ShutDownVm, TurnOffVm
-from slow_questions import endless_forecast
-from storage_labs import busy_guest, storage_record
+from tests.harness.answers.slow_questions import endless_forecast
+from tests.harness.engine.driven_lab import DrivenLab
+from tests.harness.engine.storage_labs import busy_guest, storage_record
 
 MIGRATE = LiveMigrate(VmId(0), NodeId(1))
 PATIENCE_SECONDS = 30.0

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from harmed_labs import SUBJECT, san_lab
 from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -20,7 +19,8 @@ from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, TurnOffVm
 from hvgui.requests.vms.settings import SetNotes
-from small_cluster import small_record, small_vm
+from tests.harness.answers.harmed_labs import SUBJECT, san_lab
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 FIRST = VmId(0)
 

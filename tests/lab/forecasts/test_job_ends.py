@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from engine_world import guest, lab_record
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
@@ -13,6 +12,7 @@ from hvgui.lab.forecasts import job_ends as forecasts
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import ShutDownVm
+from tests.harness.engine.engine_world import guest, lab_record
 
 
 def _busy_world(*requests):

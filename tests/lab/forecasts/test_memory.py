@@ -12,7 +12,7 @@ from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.lab.forecasts.vms import memory_forecast_text
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
-from memory_labs import assigned_mib, dynamic_guest, memory_lab
+from tests.harness.engine.memory_labs import assigned_mib, dynamic_guest, memory_lab
 
 
 def test_memory_forecast_correctly_predicts_which_vms_gain_and_lose() -> None:

@@ -7,7 +7,6 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import NODE2, VM, guest, lab_record
 from hvgui.cluster.records.vm_settings import MemoryRegion
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import MIB
@@ -15,6 +14,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from tests.harness.engine.engine_world import NODE2, VM, guest, lab_record
 
 
 @pytest.mark.quick_cases("LiveMigrate")

@@ -6,7 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from barely_read import barely_read_record
 from hvgui import Lab
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.measurements.time_ranges import range_of_moves
@@ -22,6 +21,7 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
+from tests.harness.inventories.barely_read import barely_read_record
 
 FIRST_NODE = NodeId(0)
 EMPTY_IT = Wish(emptied=frozenset({FIRST_NODE}))

@@ -7,7 +7,6 @@ import itertools
 import numpy as np
 import pytest
 
-from engine_world import NODE2, VM, guest, lab_record
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
@@ -19,6 +18,7 @@ from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from tests.harness.engine.engine_world import NODE2, VM, guest, lab_record
 
 RECEIVED, NO_SUCH_VM = ("node_received_bytes_per_second", NODE2), ("vm_memory_bytes", 99)
 MIGRATION = LiveMigrate(VM, NODE2)

@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, NODE2, guest, lab_record
 from hvgui import cli
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import Priority
@@ -19,6 +18,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.comparisons import releases_from, simulate_on_release
 from hvgui.lab.messages.errors import LabError
+from tests.harness.engine.engine_world import NODE1, NODE2, guest, lab_record
 
 CASES = [
     # A node loses power: its VMs boot elsewhere once they are missed, four minutes later from 2016 on.

@@ -17,8 +17,8 @@ from hvgui.engine.state.world import Silent
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.vms.settings import SetNotes
-from space_labs import cluster_with, guest_of
-from storage_labs import VOLUME1, VOLUME2
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
 
 
 def _paused_world(release="2022"):

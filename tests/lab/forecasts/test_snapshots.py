@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from engine_world import STATE_BYTES
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
@@ -15,8 +14,9 @@ from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
-from snapshot_labs import R2, TODAY, VM, limit_free_space, machine, snapshot_lab, take_snapshot
-from storage_labs import VOLUME1, busy_guest
+from tests.harness.engine.engine_world import STATE_BYTES
+from tests.harness.engine.snapshot_labs import R2, TODAY, VM, limit_free_space, machine, snapshot_lab, take_snapshot
+from tests.harness.engine.storage_labs import VOLUME1, busy_guest
 
 
 def test_forecast_for_a_snapshot_of_a_running_vm() -> None:

@@ -11,7 +11,7 @@ from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.ids import LunId, VmId
 from hvgui.lab.forecasts.storage import Variant, variant_of, with_storage
-from storage_labs import OWN, busy_guest, storage_record
+from tests.harness.engine.storage_labs import OWN, busy_guest, storage_record
 
 VM = VmId(0)
 

@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 
-from barely_read import GB, barely_read, barely_read_record
 from hvgui import Lab
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -20,6 +19,7 @@ from hvgui.requests.storage.corrections import CorrectVolumeSize
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.vms.import_and_clone import CloneVm, RecordExport
+from tests.harness.inventories.barely_read import GB, barely_read, barely_read_record
 
 SLOWEST_BYTES_PER_SECOND = 25e6
 

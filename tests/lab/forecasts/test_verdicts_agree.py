@@ -66,8 +66,8 @@ from hvgui.requests.verdicts import one_more_vm
 from hvgui.requests.verdicts.assessment import assess, worsened
 from hvgui.requests.vms.corrections import CorrectVmSize
 from hvgui.requests.vms.settings import SetNotes
-from random_clusters import random_cluster
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.random_clusters import random_cluster
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 MEDIUM, SMALL = "todays-business", "small-business"
 

@@ -25,9 +25,9 @@ from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.findings.parts import some_vms
 from hvgui.requests.health.report import HealthFinding
-from made_up_night import made_up_night
-from pool_labs import pool_record
-from small_cluster import small_record, small_vm
+from tests.harness.answers.made_up_night import made_up_night
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
 
 
 def five_vms(priority_of_last: Priority = Priority.MEDIUM) -> Cluster:

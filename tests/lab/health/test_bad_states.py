@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import GIB, Json, cluster_of, sound_inventory
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
@@ -23,6 +22,7 @@ from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.health.report import HealthFinding
+from tests.harness.inventories.collected_inventories import GIB, Json, cluster_of, sound_inventory
 
 BAD_VALUES = [(path, *value) for path, row in properties().items() for value in row.bad_values.items()]
 WITNESSES = {

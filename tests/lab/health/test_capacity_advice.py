@@ -14,7 +14,7 @@ from hvgui.lab.capacity.options import apply_stages
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.accepted_causes import with_accepted_causes
 from hvgui.lab.health.check import check_health, first_look
-from measured_inventories import imported, inventory, vm
+from tests.harness.inventories.measured_inventories import imported, inventory, vm
 
 _LOCAL_DISK = {"HardDrives": [{"Path": "D:\\VMs\\local.vhdx", "Size": 2**30, "FileSize": 2**30}]}
 _OTHER_DISK = {"HardDrives": [{"Path": "D:\\VMs\\other.vhdx", "Size": 2**30, "FileSize": 2**30}]}

@@ -26,7 +26,7 @@ from hvgui.lab.importing.read_again import with_lab_settings
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import AcceptRisk, accept, reopen
 from hvgui.requests.vms.merging import max_merge_bytes
-from imperfect_inventories import write_readings
+from tests.harness.inventories.imperfect_inventories import write_readings
 
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 NINE = (

@@ -10,8 +10,26 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from collected_inventories import GIB, Json, cluster_of, without_a_row
-from dormant_conditions import (
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, FactGaps, ReportedFault
+from hvgui.cluster.records.past_readings import Readings
+from hvgui.cluster.results.validation import Verdict
+from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, RULE_OF_STATE
+from hvgui.cluster.rules.health.check import Each
+from hvgui.cluster.rules.knowledge.gaps import open_faults
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory
+from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.gui.features.storage.properties import volume_sections
+from hvgui.gui.model.labels.storage import mpio_rows
+from hvgui.lab.capacity.report import capacity_report
+from hvgui.lab.health.check import findings_of, first_look, validate
+from hvgui.lab.health.evidence import HealthEvidence
+from hvgui.lab.validation.running import BY_ID, ValidationPlan
+from hvgui.lab.what_if.trial import remaining_capacity
+from hvgui.requests.health.report import HealthFinding
+from tests.harness.inventories.collected_inventories import GIB, Json, cluster_of, without_a_row
+from tests.harness.inventories.dormant_conditions import (
     CRITICAL,
     HARMLESS,
     LOST_PATHS,
@@ -32,24 +50,6 @@ from dormant_conditions import (
     setting,
     sound,
 )
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import BadState, FactGaps, ReportedFault
-from hvgui.cluster.records.past_readings import Readings
-from hvgui.cluster.results.validation import Verdict
-from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, RULE_OF_STATE
-from hvgui.cluster.rules.health.check import Each
-from hvgui.cluster.rules.knowledge.gaps import open_faults
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.inventory.anonymizing import anonymize_inventory
-from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.gui.features.storage.properties import volume_sections
-from hvgui.gui.model.labels.storage import mpio_rows
-from hvgui.lab.capacity.report import capacity_report
-from hvgui.lab.health.check import findings_of, first_look, validate
-from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.validation.running import BY_ID, ValidationPlan
-from hvgui.lab.what_if.trial import remaining_capacity
-from hvgui.requests.health.report import HealthFinding
 
 
 @pytest.fixture(scope="module")

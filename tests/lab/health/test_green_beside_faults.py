@@ -25,7 +25,7 @@ from hvgui.lab.what_if.trial import run_trial
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from read_in_full import Json, disk_entry, full_inventory, imported, vm_in
+from tests.harness.inventories.read_in_full import Json, disk_entry, full_inventory, imported, vm_in
 
 pytestmark = pytest.mark.thorough
 

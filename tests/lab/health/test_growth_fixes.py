@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
@@ -13,8 +12,9 @@ from hvgui.lab.health.check import first_look
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.storage.pool import AddDrives
-from pool_labs import pool_record
-from runbook_labs import record_of
+from tests.harness.engine.engine_world import Lab
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.runbooks.runbook_labs import record_of
 
 FIRST = VolumeId(0)
 

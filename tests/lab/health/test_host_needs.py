@@ -8,7 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import GIB, Json, cluster_of
 from hvgui import Lab, RefusedError
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question, Topic
@@ -27,6 +26,7 @@ from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.settings import SetDvdDrive
+from tests.harness.inventories.collected_inventories import GIB, Json, cluster_of
 
 Change = Callable[[Json], object]
 BOOKS, ELM, OAK = VmId(1), NodeId(0), NodeId(1)

@@ -9,9 +9,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from endangered_requests import AILMENTS
-from every_place import drawn_inventory, lab_of
-from fault_product import imported, spoiled
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import AcceptedRisk, AcceptedRisks
@@ -30,7 +27,10 @@ from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.verdicts.assessment import assess
-from validation_faults import FAULTS, LAST, healthy_record
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.clusters.validation_faults import FAULTS, LAST, healthy_record
+from tests.harness.inventories.fault_product import imported, spoiled
+from tests.harness.request_cases.endangered_requests import AILMENTS
 
 VERDICTS = {Rating.BAD: Verdict.FAILED, Rating.WARNING: Verdict.WARNING}
 VOLUME = VolumeId(0)

@@ -20,7 +20,7 @@ from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.running.session import Session
 from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from measured_inventories import inventory, vm
+from tests.harness.inventories.measured_inventories import inventory, vm
 
 NIGHT = "patch-night:interrupts"
 WITNESS = {"QuorumType": "Majority", "QuorumResource": "File Share Witness", "SharePath": "\\\\NAS\\w"}

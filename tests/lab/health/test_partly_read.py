@@ -7,8 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from barely_read import GB, barely_read, barely_read_record
-from changed_clusters import NODE2, change_nodes
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.past_readings import Readings
@@ -17,6 +15,8 @@ from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.only_in_lab import only_in_lab
 from hvgui.requests.health.report import HealthFinding, HealthFix
+from tests.harness.clusters.changed_clusters import NODE2, change_nodes
+from tests.harness.inventories.barely_read import GB, barely_read, barely_read_record
 
 
 def _sentences(cluster: Cluster) -> str:

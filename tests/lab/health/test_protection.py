@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import GIB, Json, cluster_of
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.results.rating import Rating
@@ -31,6 +30,7 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.snapshots import DeleteSnapshot
+from tests.harness.inventories.collected_inventories import GIB, Json, cluster_of
 
 READ = datetime(2026, 10, 20, 8, 35, tzinfo=UTC)
 FOLDER = "C:\\ClusterStorage\\V1\\"

@@ -6,9 +6,6 @@ from pathlib import Path
 
 import pytest
 
-from collected_inventories import Json, cluster_of
-from dormant_conditions import OF_POOL, setting
-from fault_product import BAD_VALUES, OBSTACLES, Case, imported, spoiled
 from hvgui import Lab
 from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, BadState, Question
 from hvgui.cluster.results.severity import HealthSeverity
@@ -25,6 +22,9 @@ from hvgui.lab.maintenance.real_night import real_night_findings
 from hvgui.lab.validation.causes import KEYS_OF_CAUSES
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.health.report import HealthFinding, HealthFix
+from tests.harness.inventories.collected_inventories import Json, cluster_of
+from tests.harness.inventories.dormant_conditions import OF_POOL, setting
+from tests.harness.inventories.fault_product import BAD_VALUES, OBSTACLES, Case, imported, spoiled
 
 
 def lab_of(inventory: Json, folder: Path) -> Lab:

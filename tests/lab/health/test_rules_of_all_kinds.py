@@ -8,9 +8,6 @@ from itertools import permutations, product
 import pytest
 from msgspec.structs import replace
 
-from collected_inventories import GIB, Json
-from dormant_conditions import CRITICAL, NO_ADAPTER, NOTES, OF_POOL, WARNINGS, Change, setting
-from fault_product import BAD_VALUES, Case, imported, spoiled, with_both
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.past_readings import Readings
@@ -26,6 +23,9 @@ from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.requests.findings.faults import findings_on
 from hvgui.requests.health.report import HealthFinding, HealthObject
+from tests.harness.inventories.collected_inventories import GIB, Json
+from tests.harness.inventories.dormant_conditions import CRITICAL, NO_ADAPTER, NOTES, OF_POOL, WARNINGS, Change, setting
+from tests.harness.inventories.fault_product import BAD_VALUES, Case, imported, spoiled, with_both
 
 
 def failed_group(name: str, kind: str) -> Change:

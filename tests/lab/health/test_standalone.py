@@ -16,8 +16,8 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.requests.health.report import HealthReport
-from one_host import desktop, half_read, host_file, host_record, server
-from withheld_facts import ABSENT, Fact, all_facts, cluster_of, sound_host
+from tests.harness.inventories.one_host import desktop, half_read, host_file, host_record, server
+from tests.harness.inventories.withheld_facts import ABSENT, Fact, all_facts, cluster_of, sound_host
 
 CLUSTER_WORDS = re.compile(r"quorum|witness|\bN-1\b|drain|fails? over|(?<!test )failover|other node", re.IGNORECASE)
 """A test failover belongs to Hyper-V Replica, which a host has too."""

@@ -11,7 +11,7 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration, misconfigure
 from hvgui.lab.health.check import first_look, validate
 from hvgui.lab.validation import network
 from hvgui.lab.validation.running import BY_ID, ValidationPlan
-from validation_faults import FAULTS, LAST, healthy_record
+from tests.harness.clusters.validation_faults import FAULTS, LAST, healthy_record
 
 STORED_KEYS = {
     Misconfiguration.DOMAIN: "validate:system.active-directory join the node",

@@ -10,12 +10,12 @@ from copy import deepcopy
 
 import pytest
 
-from collected_inventories import GIB, Json
-from dormant_conditions import KESSEL, setting, sound
-from fault_product import imported
 from hvgui.cluster.records.past_readings import Readings
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
+from tests.harness.inventories.collected_inventories import GIB, Json
+from tests.harness.inventories.dormant_conditions import KESSEL, setting, sound
+from tests.harness.inventories.fault_product import imported
 
 FEW_VMS = 28
 TIMES = 4

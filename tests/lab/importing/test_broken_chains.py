@@ -8,8 +8,6 @@ from pathlib import Path
 
 import pytest
 
-from broken_chains import BROKEN_CHAINS, BROKEN_TREES, inventory_with
-from collected_inventories import cluster_of
 from hvgui import Lab
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine
@@ -20,6 +18,8 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
+from tests.harness.inventories.broken_chains import BROKEN_CHAINS, BROKEN_TREES, inventory_with
+from tests.harness.inventories.collected_inventories import cluster_of
 
 
 @pytest.mark.quick_cases("based on none", "middle is missing")

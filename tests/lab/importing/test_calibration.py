@@ -17,7 +17,7 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.requests.migration.live_migration import LiveMigrate
-from measured_inventories import READ_AT, findings_with, imported, inventory, migration, vm
+from tests.harness.inventories.measured_inventories import READ_AT, findings_with, imported, inventory, migration, vm
 
 SIZES = (2, 4, 8, 16, 32, 64)
 VMS = [vm(number, vcpus=4, gib=gib, CPUUsage=0) for number, gib in enumerate(SIZES)]

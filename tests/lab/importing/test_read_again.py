@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import MoveType
@@ -28,7 +27,8 @@ from hvgui.requests.nodes.corrections import CorrectNodeMemory
 from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
 from hvgui.requests.vms.settings import SetNotes
-from measured_inventories import imported, inventory, vm
+from tests.harness.inventories.measured_inventories import imported, inventory, vm
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 NOVEMBER = Path(__file__).parents[2] / "data" / "inventories" / "november.json"
 OWN: dict[str, Any] = {

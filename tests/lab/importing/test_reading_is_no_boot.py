@@ -9,7 +9,7 @@ from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.saving import saved_world
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.lifecycle import StartVm
-from read_in_full import full_inventory, imported, vm_in
+from tests.harness.inventories.read_in_full import full_inventory, imported, vm_in
 
 
 def _lab(folder, **values):

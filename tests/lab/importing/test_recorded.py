@@ -22,7 +22,7 @@ from hvgui.lab.capacity.right_sizing import right_sizing
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.recorded import import_full_reading
 from hvgui.simulation.lab import Lab
-from recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, record
+from tests.harness.real_cluster.recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, record
 
 FIRST_DAY = datetime.fromtimestamp(START_MS / 1000, UTC).date().toordinal()
 

@@ -21,7 +21,7 @@ from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from read_in_full import Json, disk_entry, full_inventory, imported, vm_in
+from tests.harness.inventories.read_in_full import Json, disk_entry, full_inventory, imported, vm_in
 
 SECOND_VOLUME = r"C:\ClusterStorage\Volume2"
 Ailment = Callable[[Json], None]

@@ -26,8 +26,8 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from jumbled_logs import RECORD
-from written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.answers.jumbled_logs import RECORD
+from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
 
 Json = dict[str, Any]
 Write = Callable[[WrittenLogs, float], None]

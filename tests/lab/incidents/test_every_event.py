@@ -21,8 +21,8 @@ from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.lab.incidents.from_logs import account_writer, forms
 from hvgui.lab.incidents.from_logs.account import account_of_logs
 from hvgui.lab.incidents.from_logs.wording import event_sentence
-from jumbled_logs import RECORD, fitting_fields, jumbled_excerpts
-from written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.answers.jumbled_logs import RECORD, fitting_fields, jumbled_excerpts
+from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
 
 SEEDS = [range(8), pytest.param(range(8, 400), marks=pytest.mark.thorough)]
 

@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from engine_world import guest, lab_record
 from hvgui import Lab
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.vm_settings import StopAction
@@ -34,7 +33,8 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.settings import RenameVm
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.engine.engine_world import guest, lab_record
 
 
 @pytest.fixture

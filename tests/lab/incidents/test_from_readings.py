@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from followed_night import READING_SECONDS, VICTIM, FollowedNight
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.results.incident import (
     BlindSpotKind,
@@ -32,10 +31,11 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from jumbled_logs import jumbled_excerpts
-from recorded_nights import recorded_night, recording_mistakes
-from seeded_nights import KINDS
-from written_logs import MIDNIGHT_MS
+from tests.harness.answers.jumbled_logs import jumbled_excerpts
+from tests.harness.answers.recorded_nights import recorded_night, recording_mistakes
+from tests.harness.answers.seeded_nights import KINDS
+from tests.harness.answers.written_logs import MIDNIGHT_MS
+from tests.harness.real_cluster.followed_night import READING_SECONDS, VICTIM, FollowedNight
 
 OF_VERSION_1 = Path(__file__).parents[2] / "data" / "recordings" / "0.5"
 DEAD = (IncidentCause.CRASH, IncidentCause.UNCLEAN_END)

@@ -18,7 +18,7 @@ from hvgui.lab.incidents.tracked import Outage
 from hvgui.lab.messages.frames import Opening
 from hvgui.lab.running.session import Session
 from hvgui.requests.storage.sans import FailSan
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 
 def _outage(*told: tuple[int, str, int | None, int | None]) -> Outage:

@@ -31,8 +31,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from jumbled_logs import RECORD, jumbled_excerpts
-from written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.answers.jumbled_logs import RECORD, jumbled_excerpts
+from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
 
 DAY = 86_400
 READ = datetime.fromtimestamp(MIDNIGHT_MS / 1000 + 2 * DAY, UTC)

@@ -11,9 +11,9 @@ from hvgui.cluster.results.incident import IncidentCause, IncidentKind, VmRecove
 from hvgui.cluster.results.incident_text import incident_sentence, incident_title
 from hvgui.lab.incidents.from_logs.account import account_of_logs
 from hvgui.lab.incidents.from_logs.wording import with_line_breaks
-from jumbled_logs import RECORD, jumbled_excerpts
-from small_cluster import small_record, small_vm
-from written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.answers.jumbled_logs import RECORD, jumbled_excerpts
+from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 REASON = "'SQL' failed to start. " + "(Virtual machine ID 1234)\n" * 9 + "A part of {Hyper-V} isn't running."
 

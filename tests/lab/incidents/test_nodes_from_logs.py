@@ -10,9 +10,9 @@ from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
 from hvgui.cluster.results.incident import BlindSpotKind, IncidentAccount, IncidentKind, SpanState, WhatHappened
 from hvgui.cluster.results.incident import IncidentCause as Cause
 from hvgui.lab.incidents.from_logs.account import account_of_logs
-from nights_from_logs import with_clock_ahead
-from small_cluster import small_record
-from written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.answers.nights_from_logs import with_clock_ahead
+from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.clusters.small_cluster import small_record
 
 
 def lost_c() -> WrittenLogs:

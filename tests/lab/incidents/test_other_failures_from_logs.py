@@ -15,8 +15,8 @@ from hvgui.cluster.results.incident import IncidentAccount, IncidentCause, Incid
 from hvgui.cluster.results.incident_series import series_of
 from hvgui.cluster.results.incident_text import incident_rating, incident_sentence, incident_title
 from hvgui.cluster.results.rating import Rating
-from small_cluster import small_record, small_vm
-from written_logs import WrittenLogs
+from tests.harness.answers.written_logs import WrittenLogs
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 HOUR = 3_600
 IN_USE = ("%%2147942432", "0x80070020")

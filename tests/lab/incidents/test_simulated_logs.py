@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from engine_world import NODE1, Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import SanId
@@ -14,9 +13,10 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.sans import FailSan
-from nights_from_logs import ALL_LOGS, HANDICAPS, faults_from_logs, has_known_cause, told_by_logs
-from seeded_nights import KINDS, SeededNight
-from small_cluster import small_record
+from tests.harness.answers.nights_from_logs import ALL_LOGS, HANDICAPS, faults_from_logs, has_known_cause, told_by_logs
+from tests.harness.answers.seeded_nights import KINDS, SeededNight
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.engine_world import NODE1, Lab
 
 
 def three_nodes(release: str = "2022") -> ClusterRecord:

@@ -13,8 +13,8 @@ from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, SpanSt
 from hvgui.cluster.results.incident import IncidentCause as Cause
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.lab.incidents.from_logs.account import account_of_logs
-from small_cluster import small_record, small_vm
-from written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.answers.written_logs import MIDNIGHT_MS, WrittenLogs
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 TIMEOUT = ("Volume1", "Disk 1", "STATUS_IO_TIMEOUT(c00000b5)")
 SQL_FAILED = ("Virtual Machine SQL", "SQL", "Virtual Machine")

@@ -9,7 +9,7 @@ import pytest
 from hvgui import Lab
 from hvgui.engine.metrics import metrics_sample
 from hvgui.lab.maintenance.choices import PlanError
-from measured_inventory import BUSY_SHARE, QUIET_SHARE, measured_inventory, saved
+from tests.harness.inventories.measured_inventory import BUSY_SHARE, QUIET_SHARE, measured_inventory, saved
 
 
 @pytest.fixture

@@ -28,9 +28,9 @@ from hvgui.lab.what_if.analysis import crashes_of, up_nodes
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, surely_fit
 from hvgui.requests.verdicts.assessment import assess
-from pool_labs import pool_record
-from random_clusters import random_cluster
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.random_clusters import random_cluster
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
 
 QUICK = MaintenanceChoices(start_ns=0, end_ns=90 * MINUTE_NS, install_seconds=120.0, restart_seconds=420.0)
 

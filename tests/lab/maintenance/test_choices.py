@@ -22,7 +22,7 @@ from hvgui.lab.maintenance.choices import PlanError, filled_in, plan_title, requ
 from hvgui.requests.failover.failover_policy import SetMoveType
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.nodes.maintenance import INSTALLATION_SECONDS, PatchNodes, UpgradeNodes
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 HOUR_NS = 60 * MINUTE_NS
 

@@ -12,8 +12,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import chaos_record, pool_chaos_record
-from engine_world import guest
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanState, Unmovable
@@ -55,10 +53,12 @@ from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.maintenance.ways_out import with_ways_out_of_other_runs
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
-from long_form import short_or_long
-from pool_labs import pool_record
-from site_labs import stored, two_sites
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.chaos_labs import chaos_record, pool_chaos_record
+from tests.harness.engine.engine_world import guest
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.engine.site_labs import stored, two_sites
+from tests.harness.long_form import short_or_long
 
 START_NS = 10 * MINUTE_NS
 

@@ -18,7 +18,7 @@ from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.lab.maintenance.basis import sources_of_plan
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import typical_night, world_at_start
-from logged_nights import DAY, Logs
+from tests.harness.inventories.logged_nights import DAY, Logs
 
 
 def saved(logs: Logs, folder: Path, **sections: Any) -> Path:

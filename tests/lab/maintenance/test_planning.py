@@ -12,7 +12,6 @@ from typing import Any
 
 import pytest
 
-from engine_world import guest
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.results.maintenance_plan import RUNS, MaintenanceChoices, MaintenanceForecast, NightStep, Stage
@@ -31,7 +30,8 @@ from hvgui.lab.maintenance.planning import PlanCanceledError, Planner, plan_main
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
 from hvgui.lab.workers import process_pool
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.engine_world import guest
 
 PATIENCE_SECONDS = 120.0
 SOON = MaintenanceChoices(start_ns=10 * MINUTE_NS)

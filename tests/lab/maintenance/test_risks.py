@@ -28,8 +28,8 @@ from hvgui.lab.maintenance.can_lose import can_lose_of
 from hvgui.lab.maintenance.choices import PlanError
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.maintenance.risks import risks_of
-from pool_labs import pool_record
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
 
 STAYS_DOWN, OTHER_FAILS = FindingKind.NODE_STAYS_DOWN, FindingKind.OTHER_NODE_FAILS
 QUICK = MaintenanceChoices(start_ns=0, install_seconds=60.0, restart_seconds=300.0)

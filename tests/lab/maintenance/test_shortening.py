@@ -21,8 +21,8 @@ from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.engine.new_world import new_world
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.maintenance.shortening import with_shortcuts
-from pool_labs import pool_record
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
 
 QUICK = MaintenanceChoices(start_ns=0, install_seconds=120.0, restart_seconds=300.0)
 

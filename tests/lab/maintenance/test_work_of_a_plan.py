@@ -35,7 +35,7 @@ from hvgui.lab.maintenance.can_lose import (
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import run_night, try_seed
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from tight_clusters import tight_cluster
+from tests.harness.clusters.tight_clusters import tight_cluster
 
 
 @cache

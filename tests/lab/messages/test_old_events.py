@@ -21,7 +21,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.old_events import failed_objects, mentions, reason_of
 from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
-from storage_labs import LUN2, storage_record
+from tests.harness.engine.storage_labs import LUN2, storage_record
 
 OLD_LAB = Path(__file__).resolve().parents[2] / "data" / "labs" / "0.3" / "4-pool-history.hvlab"
 

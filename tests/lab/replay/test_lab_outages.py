@@ -17,7 +17,7 @@ from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwor
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.storage.sans import FailLun, RestoreLun
-from replayed_outages import cluster_with, down_seconds_in, vm_on
+from tests.harness.answers.replayed_outages import cluster_with, down_seconds_in, vm_on
 
 USUAL = (vm_on(1, "MAIL"), vm_on(1, "SAP"), vm_on(0, "WEB"))
 

@@ -11,8 +11,6 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from driven_lab import DrivenLab, driven
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -28,6 +26,8 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, SaveVm, StartVm
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.engine.driven_lab import DrivenLab, driven
 
 WEB = VmId(1)
 

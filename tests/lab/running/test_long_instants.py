@@ -20,7 +20,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE, Receipt
 from hvgui.requests.storage.sans import FailSan
-from mass_events import SAN, lab_of
+from tests.harness.engine.mass_events import SAN, lab_of
 
 if TYPE_CHECKING:
     from conftest import Bench

@@ -19,7 +19,7 @@ from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.questions import LongQuestions
-from slow_questions import crashing, endless, nodes_of, raising
+from tests.harness.answers.slow_questions import crashing, endless, nodes_of, raising
 
 PATIENCE_SECONDS = 30.0
 

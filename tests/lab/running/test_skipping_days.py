@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import numpy as np
 
-from driven_lab import driven
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.messages.frames import GRAPHED_SECONDS
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.engine.driven_lab import driven
 
 DAY = 86_400
 

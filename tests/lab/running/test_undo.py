@@ -34,7 +34,7 @@ from hvgui.requests.nodes.servers import NewServer, RemoveServer
 from hvgui.requests.storage.pool import FailDrive, ReplaceDrive
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from pool_labs import pool_record
+from tests.harness.engine.pool_labs import pool_record
 
 Bench = Any
 _T = TypeVar("_T")

@@ -14,7 +14,6 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId, VmId
@@ -35,7 +34,8 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.network.cluster_networks import CutLink, RestoreLink
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
-from long_form import short_or_long
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.long_form import short_or_long
 
 RECORD: ClusterRecord = first_lab()
 VMS = st.integers(0, 3).map(VmId)

@@ -18,7 +18,6 @@ from typing import Any
 import numpy as np
 import pytest
 
-from driven_lab import driven
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -35,7 +34,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.servers import NewServer
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, TurnOffVm
-from long_form import short_or_long
+from tests.harness.engine.driven_lab import driven
+from tests.harness.long_form import short_or_long
 
 PATIENCE_SECONDS = 60.0
 ROOT = Path(__file__).parents[3]

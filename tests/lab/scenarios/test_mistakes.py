@@ -13,8 +13,8 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.lab.scenarios.scenario import read_scenario
 from hvgui.lab.scenarios.toml_tables import LARGEST_SCENARIO_BYTES, ScenarioError
 from hvgui.requests.failover.fault_domains import SetPreferredSite
-from large_files import resize
-from long_form import short_or_long
+from tests.harness.files.large_files import resize
+from tests.harness.long_form import short_or_long
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

@@ -11,8 +11,8 @@ from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.lab.health.check import validate
 from hvgui.lab.validation import storage_spaces_direct
 from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan
-from pool_labs import pool_record
-from validation_faults import FAULTS, Fault, healthy_record
+from tests.harness.clusters.validation_faults import FAULTS, Fault, healthy_record
+from tests.harness.engine.pool_labs import pool_record
 
 CASES = [(name, number) for name, faults in FAULTS.items() for number in range(len(faults))]
 

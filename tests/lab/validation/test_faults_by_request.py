@@ -38,7 +38,7 @@ from hvgui.requests.storage.sans import (
     SetReservations,
     SetSanLatency,
 )
-from validation_faults import LAST, healthy_record
+from tests.harness.clusters.validation_faults import LAST, healthy_record
 
 TEST_OF = {
     Misconfiguration.DOMAIN: "system.active-directory",

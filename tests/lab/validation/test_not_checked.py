@@ -23,8 +23,8 @@ from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.health.check import validate
 from hvgui.lab.validation.bases import BASES
 from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan
-from imperfect_inventories import imperfect_readings
-from less_knowledge import with_less_knowledge
+from tests.harness.inventories.imperfect_inventories import imperfect_readings
+from tests.harness.inventories.less_knowledge import with_less_knowledge
 
 Json = dict[str, Any]
 SEEDS = range(40) if os.environ.get("HVGUI_TEST_LONG") else (37,)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from first_lab import first_lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -26,7 +25,8 @@ from hvgui.lab.validation.running import (
     ValidationProgress,
     chosen_tests,
 )
-from validation_faults import healthy_record
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.clusters.validation_faults import healthy_record
 
 
 def _of(record: ClusterRecord, test: str, **plan: object) -> ValidationResult:

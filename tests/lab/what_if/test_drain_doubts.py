@@ -14,7 +14,7 @@ from hvgui.lab.what_if.trial import run_trial
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
 @pytest.mark.parametrize(("node", "is_doubted"), [(NodeId(0), True), (NodeId(1), False)])

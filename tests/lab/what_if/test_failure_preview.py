@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import guest, lab_record
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.settings import FaultKind
 from hvgui.cluster.records.vms import NetworkAdapter, VmState
@@ -30,8 +29,9 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailLun, FailPath
-from pool_labs import pool_record
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.engine.engine_world import guest, lab_record
+from tests.harness.engine.pool_labs import pool_record
 
 NODE1, NODE2, NODE3 = map(NodeId, range(3))
 

@@ -7,7 +7,6 @@ import json
 import pytest
 from msgspec.structs import replace
 
-from engine_world import guest, lab_record
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
@@ -17,7 +16,8 @@ from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.ids import LunId, SanId
 from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.lab.what_if.analysis import fault_domain_cases, run_study
-from site_labs import MIRRORED, NORTH, SOUTH, stored, two_sites
+from tests.harness.engine.engine_world import guest, lab_record
+from tests.harness.engine.site_labs import MIRRORED, NORTH, SOUTH, stored, two_sites
 
 
 def four_nodes(gigabytes: int) -> ClusterRecord:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from hypothesis import given, settings
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.balancing.planner import Wish
@@ -14,8 +13,9 @@ from hvgui.exchange.building.samples import sample
 from hvgui.lab.forecasts.balancing import plan_balance
 from hvgui.lab.what_if.analysis import crashes_of, run_study, up_nodes
 from hvgui.lab.what_if.trial import run_trial
-from long_form import short_or_long
-from random_clusters import SEEDS, random_cluster
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.clusters.random_clusters import SEEDS, random_cluster
+from tests.harness.long_form import short_or_long
 
 
 def verdicts(record: ClusterRecord) -> tuple[dict[NodeId, bool], dict[NodeId, bool]]:

@@ -34,7 +34,7 @@ from hvgui.lab.what_if.trial import remaining_capacity, run_trial, run_trial_fro
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.simulation.answers import what_if_row
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 ROOT = Path(hvgui.__file__).parents[1]
 N1, N2, N3 = (NodeId(number) for number in range(3))
@@ -323,7 +323,7 @@ if __name__ == "__main__":
 @pytest.mark.thorough
 def test_dask_gives_the_same_result(tmp_path: Path) -> None:
     """Uses a scheduler and two workers in separate processes."""
-    paths = [str(ROOT), str(ROOT / "tests" / "harness"), str(Path(__file__).parent)]
+    paths = [str(ROOT), str(Path(__file__).parent)]
     script = tmp_path / "on_dask.py"
     script.write_text(DASK.format(paths=paths), encoding="utf-8")
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join([*paths, *sys.path])}

@@ -16,7 +16,7 @@ from hvgui import Lab
 from hvgui.engine.saving import saved_world
 from hvgui.lab.workers import process_pool
 from hvgui.lab.workers.process_pool import lower_priority, pool_size
-from slow_questions import crashing
+from tests.harness.answers.slow_questions import crashing
 
 OURSELVES = 2**64 - 1
 """The handle that stands for the present process: -1, as wide as a pointer."""

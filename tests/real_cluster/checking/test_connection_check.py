@@ -7,14 +7,14 @@ import re
 
 import pytest
 
-from checked_cluster import CheckedCluster
 from hvgui.cli import main
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.collector import ReadingObstacle, obstacle_error
 from hvgui.real_cluster.powershell.lines import Part, QueryFailure
 from hvgui.real_cluster.powershell.query_failures import remedy_for
 from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
-from simulated_wmi import DENIED, RAW, UNREACHABLE
+from tests.harness.real_cluster.checked_cluster import CheckedCluster
+from tests.harness.real_cluster.simulated_wmi import DENIED, RAW, UNREACHABLE
 
 BROKEN = {"id": "HRESULT 0x80041010,GetCimInstanceCommand", "message": "Ungültige Klasse auf hv02.secret.example"}
 DAMAGED = {"message": "Payroll ist beschädigt.", "errorId": "InvalidState", "remedy": "Open the firewall of HV01."}

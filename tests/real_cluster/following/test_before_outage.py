@@ -13,9 +13,9 @@ from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.sans import FailLun, RestoreLun
-from replayed_outages import cluster_with, down_seconds_in, vm_on
-from seeded_nights import SeededNight
-from stepped_source import SteppedSource
+from tests.harness.answers.replayed_outages import cluster_with, down_seconds_in, vm_on
+from tests.harness.answers.seeded_nights import SeededNight
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 USUAL = (vm_on(1, "MAIL"), vm_on(1, "SAP"), vm_on(0, "WEB"))
 

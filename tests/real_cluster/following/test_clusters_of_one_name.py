@@ -11,8 +11,8 @@ from hvgui.exchange.recording.live_readings import FullReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from recorded_clusters import cluster_record
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.recorded_clusters import cluster_record
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 
 def source_in(domain):

@@ -4,7 +4,6 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from followed_failures import FailingCluster, FollowedSimulation, follow_failures, settings_of
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.records.nodes import NodeState
@@ -32,7 +31,13 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
+from tests.harness.real_cluster.followed_failures import (
+    FailingCluster,
+    FollowedSimulation,
+    follow_failures,
+    settings_of,
+)
 
 
 @pytest.fixture

@@ -7,7 +7,6 @@ from math import inf
 
 import pytest
 
-from followed_night import VICTIM, FollowedNight
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
@@ -25,9 +24,10 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.lines import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record
-from scripted_cluster import ScriptedCluster, small_record
-from simulated_wmi import UNREACHABLE
+from tests.harness.real_cluster.followed_night import VICTIM, FollowedNight
+from tests.harness.real_cluster.recorded_clusters import HOUR_MS, START_MS, MadeUpReadings, cluster_record
+from tests.harness.real_cluster.scripted_cluster import ScriptedCluster, small_record
+from tests.harness.real_cluster.simulated_wmi import UNREACHABLE
 
 SYSTEM = ("HV02", WindowsLog.SYSTEM)
 LOST, LOST_AGAIN = (WindowsEvent(row, START_MS + row, EventProvider.CLUSTER, 1135, ("HV01",)) for row in (1, 2))

@@ -15,7 +15,7 @@ from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 
 class Followed:

@@ -36,8 +36,8 @@ from hvgui.real_cluster.following.jobs import LOG_WAIT_MS
 from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.record_changes import changes_between
 from hvgui.real_cluster.following.stable_ids import StableIds
-from imperfect_inventories import write_readings
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.inventories.imperfect_inventories import write_readings
 
 START_MS = 1_800_000_000_000
 

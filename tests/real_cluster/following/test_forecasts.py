@@ -21,7 +21,7 @@ from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_reco
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 
 class Followed:

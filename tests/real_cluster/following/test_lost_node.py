@@ -5,14 +5,14 @@ from contextlib import closing
 import numpy as np
 import pytest
 
-from followed_failures import FailingCluster, FollowedSimulation
-from followed_night import VICTIM, FollowedNight
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.results.incident import SpanState
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.requests.nodes.failures import CrashNode
+from tests.harness.real_cluster.followed_failures import FailingCluster, FollowedSimulation
+from tests.harness.real_cluster.followed_night import VICTIM, FollowedNight
 
 
 @pytest.fixture

@@ -25,9 +25,9 @@ from hvgui.real_cluster.powershell.node_counters import NodeCounters
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from scripted_cluster import small_record
-from simulated_wmi import DENIED, DISK_LATENCY_MS
-from slow_collector import SlowlyCollected
+from tests.harness.real_cluster.scripted_cluster import small_record
+from tests.harness.real_cluster.simulated_wmi import DENIED, DISK_LATENCY_MS
+from tests.harness.real_cluster.slow_collector import SlowlyCollected
 
 RECORD = small_record()
 TEST = next(vm for vm in RECORD.vms if vm.name == "TEST")

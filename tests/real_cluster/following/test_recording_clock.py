@@ -20,9 +20,9 @@ from hvgui.real_cluster.following.printed import reading_for_programs
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import PracticeSource, SimulatedCluster
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from long_form import short_or_long
-from recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, cluster_record
-from stepped_source import SteppedSource
+from tests.harness.long_form import short_or_long
+from tests.harness.real_cluster.recorded_clusters import DAY_MS, HOUR_MS, START_MS, MadeUpReadings, cluster_record
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 RECORD = cluster_record()
 ERRORS_MS = (0, 0, 90_000, -90_000, HOUR_MS, -HOUR_MS, 9 * DAY_MS, -9 * DAY_MS, 400 * DAY_MS, -9_000 * DAY_MS)

@@ -10,7 +10,6 @@ from datetime import UTC, datetime
 
 import pytest
 
-from collector_runs import COLLECTOR, needs_powershell
 from hvgui.cluster.records.windows_events import (
     GUEST_CRASH_EVENTS,
     MAX_MESSAGE_CHARACTERS,
@@ -25,7 +24,8 @@ from hvgui.real_cluster.checking.query_checks import query_checks
 from hvgui.real_cluster.powershell.event_watch import EventWatch
 from hvgui.real_cluster.powershell.lines import Part, ScriptQuestion, decoded
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
-from scripted_cluster import SCRIPT, ImitatedScript, RealScript
+from tests.harness.inventories.collector_runs import COLLECTOR, needs_powershell
+from tests.harness.real_cluster.scripted_cluster import SCRIPT, ImitatedScript, RealScript
 
 DAY_MS = 86_400_000
 YESTERDAY_MS = round(time.time()) * 1000 - DAY_MS

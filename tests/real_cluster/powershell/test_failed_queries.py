@@ -14,8 +14,8 @@ from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.connection_troubles import trouble_of
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from scripted_cluster import ScriptedCluster, small_record
-from simulated_wmi import RAW
+from tests.harness.real_cluster.scripted_cluster import ScriptedCluster, small_record
+from tests.harness.real_cluster.simulated_wmi import RAW
 
 BROKEN = {"id": "HRESULT 0x80041013,GetCimInstanceCommand", "message": "Anbieterladefehler auf HV02"}
 

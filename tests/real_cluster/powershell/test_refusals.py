@@ -10,8 +10,8 @@ from hvgui.exchange.inventory.collector import ReadingObstacle, obstacle_error
 from hvgui.exchange.recording.live_readings import Silence
 from hvgui.exchange.recording.source import AccessRefusal
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from scripted_cluster import ScriptedCluster, small_record
-from simulated_wmi import DENIED
+from tests.harness.real_cluster.scripted_cluster import ScriptedCluster, small_record
+from tests.harness.real_cluster.simulated_wmi import DENIED
 
 RECORD = small_record()
 NODES = [node.name for node in RECORD.nodes]

@@ -30,8 +30,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import ShutDownVm
-from scripted_cluster import ScriptedCluster, small_record
-from simulated_wmi import DENIED, RAW, UNREACHABLE
+from tests.harness.real_cluster.scripted_cluster import ScriptedCluster, small_record
+from tests.harness.real_cluster.simulated_wmi import DENIED, RAW, UNREACHABLE
 
 HV01, HV02, HV03 = map(NodeId, range(3))
 RECORD = small_record()

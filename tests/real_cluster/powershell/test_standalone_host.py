@@ -4,8 +4,6 @@ import contextlib
 
 import pytest
 
-from changing_host import ChangingHost
-from collector_runs import needs_powershell
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.collector import ReadingObstacle, obstacle_error
 from hvgui.exchange.recording.live_readings import FullReading
@@ -15,8 +13,10 @@ from hvgui.real_cluster.checking.real_check import check_connection
 from hvgui.real_cluster.following.past import import_full_reading
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.lines import Part
-from one_host import desktop
-from scripted_host import HYPER_V, WORKSTATION, scripted_host
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.inventories.one_host import desktop
+from tests.harness.powershell.changing_host import ChangingHost
+from tests.harness.real_cluster.scripted_host import HYPER_V, WORKSTATION, scripted_host
 
 _NO_RIGHTS = {"Msvm_SummaryInformation": [], "Msvm_VirtualSystemManagementService": []}
 

@@ -16,8 +16,8 @@ import tree_sitter_powershell
 from hvgui.real_cluster.powershell.lines import Part, Rows
 from hvgui.real_cluster.powershell.node_jobs import JOB_KINDS
 from hvgui.real_cluster.powershell.watch_queries import HOST_QUERIES, WATCH_QUERIES
-from powershell_checker import code
-from scripted_cluster import EVERY_QUERY, QUERIES, SCRIPT
+from tests.harness.powershell.checker import code
+from tests.harness.real_cluster.scripted_cluster import EVERY_QUERY, QUERIES, SCRIPT
 
 TEXT = SCRIPT.read_text(encoding="ascii")
 ALL_QUERIES = [query for queries in EVERY_QUERY.values() for query in queries]

@@ -10,13 +10,13 @@ from pathlib import Path
 
 import pytest
 
-from collector_runs import needs_powershell
 from hvgui.cluster.values.ids import NodeId
 from hvgui.real_cluster.powershell.lines import Part, ScriptQuestion
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm
-from scripted_cluster import (
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.real_cluster.scripted_cluster import (
     QUERIES,
     SCRIPT,
     ImitatedScript,
@@ -24,7 +24,7 @@ from scripted_cluster import (
     mock_powershell,
     small_record,
 )
-from simulated_wmi import DENIED, SimulatedWmi
+from tests.harness.real_cluster.simulated_wmi import DENIED, SimulatedWmi
 
 pytestmark = needs_powershell
 

@@ -3,8 +3,6 @@
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import KINDS as KIND_NAMES
-from carried_cluster import request_of, twin_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.records.nodes import DrainState, NodeState
@@ -24,6 +22,8 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from tests.harness.real_cluster.carried_cluster import KINDS as KIND_NAMES
+from tests.harness.real_cluster.carried_cluster import request_of, twin_record
 
 RECORD = twin_record()
 ASKED = {kind: request_of(kind, Cluster(RECORD)) for kind in KIND_NAMES} | {"cancel migration": CancelMigration(7)}

@@ -28,7 +28,7 @@ from hvgui.real_cluster.steps.evidence import StepEvidence as Shown
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.kinds.importing import imported_settings
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 ID = "abcdef00-0000-0000-0000-000000000001"
 OLD = MemorySettings(4 * GIB, GIB, 8 * GIB, dynamic=True)

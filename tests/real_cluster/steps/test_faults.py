@@ -2,8 +2,8 @@
 
 import pytest
 
-from faulty_steps import drawn, outcome_of
-from scripted_steps import ImitatedStepScript
+from tests.harness.real_cluster.faulty_steps import drawn, outcome_of
+from tests.harness.real_cluster.scripted_steps import ImitatedStepScript
 
 
 @pytest.mark.quick_cases("0", "1", "2")

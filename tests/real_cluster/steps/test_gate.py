@@ -6,8 +6,6 @@ from concurrent.futures import Future
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import CHECKPOINT_NAME, KINDS, VALUES, CarriedCluster, request_of, twin_record
-from faulty_steps import is_done
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import Priority, VmState
@@ -29,7 +27,16 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNod
 from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.carried_cluster import (
+    CHECKPOINT_NAME,
+    KINDS,
+    VALUES,
+    CarriedCluster,
+    request_of,
+    twin_record,
+)
+from tests.harness.real_cluster.faulty_steps import is_done
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 RECORD = twin_record()
 

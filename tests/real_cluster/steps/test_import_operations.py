@@ -4,10 +4,10 @@ import contextlib
 
 import pytest
 
-from counted_import import EXPORT_FOLDER, run_import
 from hvgui.real_cluster.steps.step_process import script_result
-from mock_cluster import PWSH, MockCluster
-from powershell_program import WHY_NOT
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster
+from tests.harness.powershell.program import WHY_NOT
+from tests.harness.real_cluster.counted_import import EXPORT_FOLDER, run_import
 
 pytestmark = [pytest.mark.skipif(not PWSH, reason=WHY_NOT), pytest.mark.thorough]
 

@@ -7,8 +7,6 @@ import tempfile
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import CHECKPOINT_NAME, TWIN_NAME, CarriedCluster, twin_record
-from faulty_steps import is_done, others_of
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import Priority, VmState
@@ -26,12 +24,14 @@ from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from mock_cluster import PWSH, MockCluster, as_if_windows_powershell, mock_module
-from mock_state import state_of
-from pool_labs import pool_record
-from powershell_program import WHY_NOT, command_with
-from scripted_steps import RealStepScript, ScriptedSender
-from stepped_source import SteppedSource
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster, as_if_windows_powershell, mock_module
+from tests.harness.powershell.mock_state import state_of
+from tests.harness.powershell.program import WHY_NOT, command_with
+from tests.harness.real_cluster.carried_cluster import CHECKPOINT_NAME, TWIN_NAME, CarriedCluster, twin_record
+from tests.harness.real_cluster.faulty_steps import is_done, others_of
+from tests.harness.real_cluster.scripted_steps import RealStepScript, ScriptedSender
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 pytestmark = pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 

@@ -3,7 +3,6 @@
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import CarriedCluster
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input, Source
@@ -17,7 +16,8 @@ from hvgui.real_cluster.following.record_changes import changes_between
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import StartVm
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.carried_cluster import CarriedCluster
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 _TARGET = 1
 _LITTLE_BYTES = 256 * MIB

@@ -3,14 +3,14 @@
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import CarriedCluster
 from hvgui import Lab
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import CutLink
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.carried_cluster import CarriedCluster
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 _TARGET = 1
 

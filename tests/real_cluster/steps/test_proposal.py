@@ -6,7 +6,6 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import COPY_NAME, KINDS, TWIN_NAME, VALUES, CarriedCluster, request_of
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
@@ -23,7 +22,8 @@ from hvgui.requests.core.console import is_block, with_typable_literals
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from pasted_text import step_lines
+from tests.harness.real_cluster.carried_cluster import COPY_NAME, KINDS, TWIN_NAME, VALUES, CarriedCluster, request_of
+from tests.harness.runbooks.pasted_text import step_lines
 
 
 @pytest.fixture

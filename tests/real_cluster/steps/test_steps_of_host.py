@@ -7,9 +7,6 @@ import pytest
 from hyper_v_check.stages import import_of
 from msgspec.structs import replace
 
-from carried_cluster import CarriedCluster
-from changing_host import ChangingHost
-from collector_runs import needs_powershell
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
@@ -22,8 +19,11 @@ from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from one_host import desktop, host_record, server
-from stepped_source import SteppedSource
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.inventories.one_host import desktop, host_record, server
+from tests.harness.powershell.changing_host import ChangingHost
+from tests.harness.real_cluster.carried_cluster import CarriedCluster
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 pytestmark = [needs_powershell, pytest.mark.thorough]
 _EXPORT = "D:\\Exports\\TEST1"

@@ -7,7 +7,6 @@ import uuid
 import pytest
 from msgspec.structs import replace
 
-from carried_cluster import CarriedCluster
 from hvgui.cluster.records.storage import DiskKind, StorageJob, StorageRoute, TimedJob
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
@@ -18,7 +17,8 @@ from hvgui.real_cluster.steps.stopwatch import StepStopwatch
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.import_and_clone import ImportVm
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.carried_cluster import CarriedCluster
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 ASSUMED_BYTES_PER_SECOND = 800e6
 

@@ -29,9 +29,9 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import start_request
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
 from hvgui.requests.vms.lifecycle import StartVm
-from long_form import short_or_long
-from random_clusters import SEEDS, random_cluster
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.random_clusters import SEEDS, random_cluster
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.long_form import short_or_long
 
 NODES = tuple(NodeId(number) for number in range(3))
 

@@ -10,8 +10,6 @@ from functools import cache
 import pytest
 from msgspec.structs import replace
 
-from endangered_requests import ACTIONS
-from equipped_vms import EQUIPMENT, OTHER, VM, Job, equipped, jobs_in
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.vm_settings import DeviceKind, IntegrationService
@@ -23,8 +21,10 @@ from hvgui.requests.conditions.migration_fixes import prepare_guest
 from hvgui.requests.core.problems import Severity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import SaveVm
-from powershell_checker import check_powershell
-from withheld_facts import cluster_of, sound_inventory
+from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory
+from tests.harness.powershell.checker import check_powershell
+from tests.harness.request_cases.endangered_requests import ACTIONS
+from tests.harness.request_cases.equipped_vms import EQUIPMENT, OTHER, VM, Job, equipped, jobs_in
 
 DRAINS = "drain-live drain-saving drain-stopping"
 FAILBACKS = "fail-back-live fail-back-saving fail-back-stopping"

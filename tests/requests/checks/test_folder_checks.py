@@ -24,9 +24,9 @@ from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
 from hvgui.requests.vms.settings import SetNotes
-from import_labs import NEW_ID, vm_named
-from read_in_full import VOLUME, imported
-from scattered_files import DEFAULT_FOLDER, LUN_FOLDER, OWN_FOLDER, variant
+from tests.harness.inventories.read_in_full import VOLUME, imported
+from tests.harness.inventories.scattered_files import DEFAULT_FOLDER, LUN_FOLDER, OWN_FOLDER, variant
+from tests.harness.request_cases.import_labs import NEW_ID, vm_named
 
 OAK, ELM, YEW = map(NodeId, range(3))
 

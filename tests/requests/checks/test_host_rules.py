@@ -7,7 +7,6 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import chaos_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import NetworkAdapter, Scheduling
@@ -22,7 +21,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.vms.lifecycle import StartVm
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.chaos_labs import chaos_record
 
 VM, THERE = VmId(0), NodeId(1)
 

@@ -10,7 +10,7 @@ import pytest
 from hvgui import Lab, RefusedError
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
-from read_in_full import Json, full_inventory, imported, vm_in
+from tests.harness.inventories.read_in_full import Json, full_inventory, imported, vm_in
 
 STARTUP_GIB = 8
 

@@ -24,7 +24,7 @@ from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.vms.lifecycle import DeleteSavedState, PauseVm, ResumeVm, ShutDownVm, StartVm
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 
 HERE, THERE, VM = NodeId(0), NodeId(1), VmId(0)
 

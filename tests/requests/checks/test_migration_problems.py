@@ -7,7 +7,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from changed_clusters import NODE1, NODE2, NODE3, change, change_nodes, cluster_of, task_of, vm_on
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.records.network import GIGABIT, SLOW_LINK, Link, Network, NetworkRole
@@ -22,7 +21,17 @@ from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.checks import migration_checks as checks
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.problems import Problem, warning
-from small_cluster import CLIENTS, MIGRATION
+from tests.harness.clusters.changed_clusters import (
+    NODE1,
+    NODE2,
+    NODE3,
+    change,
+    change_nodes,
+    cluster_of,
+    task_of,
+    vm_on,
+)
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
 
 OLD = "2008 R2 SP1"
 VM = vm_on(NODE1)

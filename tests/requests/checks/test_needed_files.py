@@ -7,13 +7,13 @@ from typing import Any
 
 import pytest
 
-from collector_runs import needs_powershell, run
 from hvgui import Lab
 from hvgui.cluster.rules.storage.file_users import comparable_path, other_users
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.shipped import shipped_file
 from hvgui.simulation import RefusedError
-from realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
+from tests.harness.inventories.collector_runs import needs_powershell, run
+from tests.harness.inventories.realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
 
 WAYS = ("same file", "other spelling", "parent", "grandparent")
 

@@ -22,8 +22,8 @@ from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.new_vm_checks import machine_problems, next_id, problems_of_all
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.vms.import_and_clone import ImportVm
-from small_cluster import CLIENTS
-from storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.clusters.small_cluster import CLIENTS
+from tests.harness.engine.storage_labs import OWN, VOLUME1, VOLUME2, busy_guest, storage_record
 
 NODES = tuple(NodeId(one) for one in range(3))
 _MAC = "00-15-5D-7B-3C-10"

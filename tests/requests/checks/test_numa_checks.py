@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from disk_cases import Grove
 from hvgui.cluster.rules.numa import largest_numa_node
 from hvgui.cluster.values.units import GIB
+from tests.harness.request_cases.disk_cases import Grove
 
 
 @pytest.mark.parametrize("can_span", [False, True])

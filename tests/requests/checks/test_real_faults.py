@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -25,7 +24,8 @@ from hvgui.requests.verdicts.node_statements import quorum_statement
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
 from hvgui.requests.vms.lifecycle import StartVm
-from less_knowledge import OMISSIONS
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.inventories.less_knowledge import OMISSIONS
 
 _GUID = "00000000-0000-0000-0000-0000000000aa"
 

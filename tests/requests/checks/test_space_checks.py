@@ -34,8 +34,8 @@ from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
-from measured_inventories import guid
-from places_with_space import FOLDERS, NAMES, free_in, inventory_with, lab_from, place_of_app
+from tests.harness.inventories.measured_inventories import guid
+from tests.harness.inventories.places_with_space import FOLDERS, NAMES, free_in, inventory_with, lab_from, place_of_app
 
 APP, OTHER, NODE = VmId(0), VmId(1), NodeId(0)
 ROOMY_BYTES = 800 * GIB

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from changed_clusters import NODE1, NODE2, NODE3, change_nodes, cluster_of, vm_on
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.checks.drain_checks import why_it_stays
+from tests.harness.clusters.changed_clusters import NODE1, NODE2, NODE3, change_nodes, cluster_of, vm_on
 
 
 def test_vm_with_a_local_disk_needs_its_storage_moved() -> None:

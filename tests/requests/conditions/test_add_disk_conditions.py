@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from disk_cases import CASES, Grove, forget_hardware
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk, free_disk_name
@@ -12,6 +11,7 @@ from hvgui.requests.conditions.add_disk import ADD_DISK
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for
 from hvgui.requests.storage.disks import AddDisks, CancelAddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
+from tests.harness.request_cases.disk_cases import CASES, Grove, forget_hardware
 
 
 def keys_in(state, cluster, request):

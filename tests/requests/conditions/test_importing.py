@@ -26,8 +26,8 @@ from hvgui.requests.conditions.checked import ConditionState, check_conditions, 
 from hvgui.requests.conditions.importing import IMPORT
 from hvgui.requests.core.problems import blockers, warning
 from hvgui.requests.vms.import_and_clone import CloneVm
-from import_labs import NEW_ID, import_of, read_export, vm_named
-from realistic_inventory import write_realistic_inventory
+from tests.harness.inventories.realistic_inventory import write_realistic_inventory
+from tests.harness.request_cases.import_labs import NEW_ID, import_of, read_export, vm_named
 
 Change = Callable[[FoundVm], FoundVm]
 

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from collected_inventories import cluster_of
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, fix_for
 from hvgui.requests.conditions.memory import DYNAMIC_MEMORY
 from hvgui.requests.core.problems import blockers
-from memory_cases import CASES, change_of
-from realistic_inventory import realistic_inventory
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.realistic_inventory import realistic_inventory
+from tests.harness.request_cases.memory_cases import CASES, change_of
 
 
 @pytest.fixture

@@ -7,7 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from collected_inventories import cluster_of
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind
@@ -25,9 +24,21 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import StartVm
-from less_knowledge import FAILURES
-from migration_cases import ASH, CASES, ELM, ERP, MIGRATION, NO_SPANNING, OAK, Change, of_host, of_vm
-from realistic_inventory import realistic_inventory
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.less_knowledge import FAILURES
+from tests.harness.inventories.realistic_inventory import realistic_inventory
+from tests.harness.request_cases.migration_cases import (
+    ASH,
+    CASES,
+    ELM,
+    ERP,
+    MIGRATION,
+    NO_SPANNING,
+    OAK,
+    Change,
+    of_host,
+    of_vm,
+)
 
 NEVER_KNOWN = {"M3", "M17", "M22", "M25"}
 NOT_IN_INVENTORY = {"M7", "M8"}

@@ -11,7 +11,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import RecordExport
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from withheld_facts import cluster_of, sound_inventory
+from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory
 
 GUID = "5f0c1d52-7a43-4b8e-9c11-2d6e8f3a4b70"
 

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read, barely_read_record
 from hvgui import Lab
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.rules.knowledge.facts import unread_names
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import NewVm
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
 
 
 @pytest.fixture

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import MIGRATION, NODE2
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
@@ -25,8 +24,9 @@ from hvgui.requests.vms.gpus import AssignDevice
 from hvgui.requests.vms.lifecycle import PauseVm, ResetVm, SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory, SetProcessors
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from runbook_labs import OFF, RUNS, record_of
-from storage_labs import VOLUME1
+from tests.harness.engine.engine_world import MIGRATION, NODE2
+from tests.harness.engine.storage_labs import VOLUME1
+from tests.harness.runbooks.runbook_labs import OFF, RUNS, record_of
 
 _DATA, _DISK = (Controller.SCSI, 0, 0), NewDisk(DiskKind.DYNAMIC, "more", GIB, volume=VOLUME1)
 _BY_WARNING: dict[str, tuple[Request, ...]] = {

@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 from hvgui.requests.core.cmdlet_modules import qualified, qualified_name
 from hvgui.requests.core.powershell import comment, quoted
 from hvgui.shipped import shipped_folder
-from powershell_checker import unqualified_cmdlets
-from powershell_releases import DATA
+from tests.harness.powershell.checker import unqualified_cmdlets
+from tests.harness.powershell.releases import DATA
 
 
 @pytest.mark.parametrize(

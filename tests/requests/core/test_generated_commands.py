@@ -10,7 +10,6 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind
 from hvgui.cluster.records.quorum import QuorumModel
@@ -41,8 +40,9 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.settings import SetDvdDrive
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
-from powershell_checker import check_powershell, code, literals, unqualified_cmdlets
-from small_cluster import MIGRATION, small_record
+from tests.harness.clusters.small_cluster import MIGRATION, small_record
+from tests.harness.powershell.checker import check_powershell, code, literals, unqualified_cmdlets
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 NAMES = {
     "plain": ("SQL01", "SQL01"),

@@ -7,7 +7,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.core.problems import NEEDS_CLUSTER
-from one_host import host_record
+from tests.harness.inventories.one_host import host_record
 
 
 def test_host_refuses_requests_of_clusters_whatever_their_values() -> None:

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.values.ids import TaskId
 from hvgui.requests.core.problems import busy_problem
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 _HARD_TO_READ = {
     "a network's bare name begins it": r'(?:f|tr\()"(?:Over \{network|\{network(?:\.name)?\} (?:is|has|connects) )',

@@ -9,7 +9,6 @@ from typing import Any
 import msgspec
 import pytest
 
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.snapshots import Snapshot
@@ -19,8 +18,9 @@ from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.requests.core.powershell import comment, quoted
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.create_and_delete import NewVm
-from powershell_tokens import LINE_ENDS, SINGLE, Token, UnfinishedError, tokens
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.powershell.tokens import LINE_ENDS, SINGLE, Token, UnfinishedError, tokens
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 MARK = "Invoke-Harm"
 """Part of every hostile name. As code, it would be a command."""

@@ -25,8 +25,8 @@ from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.vms.gpus import SetGpus
-from small_cluster import small_record, small_vm
-from wording import MAX_LETTERS, NODES, largest, message_problems
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.clusters.wording import MAX_LETTERS, NODES, largest, message_problems
 
 
 @pytest.mark.thorough

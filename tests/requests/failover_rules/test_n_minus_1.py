@@ -20,8 +20,8 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
-from small_cluster import small_record, small_vm
-from tight_clusters import WITH_WITNESS, disagreements, tight_cluster
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.clusters.tight_clusters import WITH_WITNESS, disagreements, tight_cluster
 
 NODE1, NODE2, NODE3 = map(NodeId, range(3))
 

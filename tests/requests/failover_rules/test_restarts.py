@@ -8,7 +8,6 @@ from typing import Any, NamedTuple
 import pytest
 from msgspec.structs import replace
 
-from changed_clusters import NODE1, NODE2, NODE3, NODE4, change, change_nodes, cluster_of, vm_on
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import (
     AffinityKind,
@@ -24,6 +23,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, GuestMemory, Load, Load
 from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.requests.failover_rules.restarts import Restarts, _FailoverOnCopy, restarts_after
+from tests.harness.clusters.changed_clusters import NODE1, NODE2, NODE3, NODE4, change, change_nodes, cluster_of, vm_on
 
 OLD = "2008 R2 SP1"
 """It notices a failure after 5 s, and makes no room for VMs."""

@@ -8,7 +8,6 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from changed_clusters import NODE1, NODE2, NODE3, NODE4, change, change_nodes, cluster_of, task_of, vm_on
 from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules, GroupSet, GroupSets
 from hvgui.cluster.records.network import Link
@@ -38,8 +37,19 @@ from hvgui.requests.failover_rules.reasons import OfflineCode, WhyOffline
 from hvgui.requests.failover_rules.restarts import Restarts
 from hvgui.requests.verdicts import one_more_vm
 from hvgui.requests.verdicts.one_more_vm import NMinus1Check
-from pool_labs import pool_record
-from small_cluster import CLIENTS
+from tests.harness.clusters.changed_clusters import (
+    NODE1,
+    NODE2,
+    NODE3,
+    NODE4,
+    change,
+    change_nodes,
+    cluster_of,
+    task_of,
+    vm_on,
+)
+from tests.harness.clusters.small_cluster import CLIENTS
+from tests.harness.engine.pool_labs import pool_record
 
 LOW, MANUAL = {"priority": Priority.LOW}, {"priority": Priority.NO_AUTO_START}
 DOWN = NodeState.DOWN

@@ -19,8 +19,8 @@ from hvgui.lab.what_if.trial import remaining_capacity
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import hourly
 from hvgui.requests.verdicts.assessment import assess
-from measured_inventories import SATURDAY_22, imported, inventory, on_saturday_night, vm, week
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.inventories.measured_inventories import SATURDAY_22, imported, inventory, on_saturday_night, vm, week
 
 DATA = Path(__file__).parents[2] / "data" / "inventories"
 

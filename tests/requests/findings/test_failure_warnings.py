@@ -7,8 +7,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from endangered_requests import AILMENTS
-from every_place import drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.records.vms import memory_file_volume
@@ -22,6 +20,8 @@ from hvgui.requests.failover.quorum import FailWitnessShare
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import SaveVm
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.request_cases.endangered_requests import AILMENTS
 
 FIRST, SECOND, THIRD, FOURTH = map(NodeId, range(4))
 

@@ -5,9 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from dormant_conditions import setting
-from endangered_requests import AILMENTS
-from fault_product import imported, spoiled
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -30,6 +27,9 @@ from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from tests.harness.inventories.dormant_conditions import setting
+from tests.harness.inventories.fault_product import imported, spoiled
+from tests.harness.request_cases.endangered_requests import AILMENTS
 
 KESSEL = VmId(0)
 HV1, HV2 = NodeId(0), NodeId(1)

@@ -8,10 +8,6 @@ from typing import NoReturn
 import pytest
 from msgspec.structs import replace
 
-from dormant_conditions import setting
-from endangered_requests import ACTIONS, AILMENTS, VM_SETTINGS, WITHOUT_EFFECTS, requests_in
-from every_request import ONE_OF_EACH
-from fault_product import imported, spoiled
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
@@ -34,6 +30,10 @@ from hvgui.requests.nodes.membership import EvictNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import SaveVm
+from tests.harness.inventories.dormant_conditions import setting
+from tests.harness.inventories.fault_product import imported, spoiled
+from tests.harness.request_cases.endangered_requests import ACTIONS, AILMENTS, VM_SETTINGS, WITHOUT_EFFECTS, requests_in
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 KESSEL, ITS_NEIGHBOR, ON_HV2, ON_THE_SHARE = VmId(0), VmId(1), VmId(2), VmId(4)
 HV1, HV2, HV3 = NodeId(0), NodeId(1), NodeId(2)

@@ -15,7 +15,16 @@ from hvgui.lab.forecasts.balancing import Wish, plan_balance_for_cluster
 from hvgui.requests.conditions.checked import ConditionState, check_conditions, what_was_checked
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.simulation.named_requests import requests_named
-from withheld_facts import BYSTANDER, RUNNING_VM, SOURCE, TARGET, Json, cluster_of, sound_inventory, with_failed_query
+from tests.harness.inventories.withheld_facts import (
+    BYSTANDER,
+    RUNNING_VM,
+    SOURCE,
+    TARGET,
+    Json,
+    cluster_of,
+    sound_inventory,
+    with_failed_query,
+)
 
 MIGRATION = {"vm": RUNNING_VM, "to": TARGET}
 NEVER_SEEN = ("physical switches", "planned VMs, group policies, drivers and microcode", "firewalls")

@@ -20,8 +20,8 @@ from hvgui.requests.core.problems import Problem, blockers, is_refused, is_unkno
 from hvgui.requests.findings.unknowns import not_checked
 from hvgui.simulation.errors import WrongRequestError
 from hvgui.simulation.named_requests import requests_named
-from less_knowledge import FAILURES
-from withheld_facts import (
+from tests.harness.inventories.less_knowledge import FAILURES
+from tests.harness.inventories.withheld_facts import (
     ABSENT,
     BYSTANDER,
     RUNNING_VM,

@@ -9,8 +9,8 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.migration.moving_off import MovableVms, propose_relief, spread_moves
 from hvgui.requests.migration.storage_migration import MoveStorage
-from space_labs import cluster_with, guest_of
-from storage_labs import VOLUME1, VOLUME2
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
 
 
 def test_smallest_vm_that_is_enough_and_can_move_is_proposed():

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, NODE1, NODE2, VM, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
@@ -15,6 +14,7 @@ from hvgui.requests.checks.new_vm_checks import duplicate_guests, is_in_conflict
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
+from tests.harness.engine.engine_world import CLIENTS, NODE1, NODE2, VM, guest, lab_record
 
 LEGACY = NetworkAdapter("Legacy Network Adapter", "", None, legacy=True)
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, VM, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -20,6 +19,7 @@ from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.lifecycle import StartVm
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, VM, guest, lab_record
 
 SENTENCE = "NODE2 has no virtual switch named Clients, which VM00 uses."
 OFF = guest(state=VmState.OFF)

@@ -23,7 +23,7 @@ from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.servers import MAX_SERVERS, NewServer, RemoveServer, ServerLink, ServerPath, next_address
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 
 SAN, NEW = SanId(0), NodeId(2)
 OLD, YOUNG, AMD = (PROCESSOR_MODELS[key].processor() for key in ("xeon-e5440", "xeon-gold-6326", "epyc-7452"))

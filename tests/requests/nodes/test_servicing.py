@@ -11,7 +11,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
-from runbook_labs import ALONE, RUNS, record_of
+from tests.harness.runbooks.runbook_labs import ALONE, RUNS, record_of
 
 NODE = NodeId(0)
 

@@ -20,7 +20,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.verdicts.assessment import assess, worsened
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
 def cluster_of(*vms: VirtualMachine) -> Cluster:

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from every_place import better_with_less, disagreements, drawn_inventory, lab_of, quick_places
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.results.rating import Rating
@@ -20,9 +19,10 @@ from hvgui.lab.what_if.trial import run_trial
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from less_knowledge import with_less_knowledge
-from long_form import IS_LONG, short_or_long
-from tight_clusters import tight_cluster
+from tests.harness.answers.every_place import better_with_less, disagreements, drawn_inventory, lab_of, quick_places
+from tests.harness.clusters.tight_clusters import tight_cluster
+from tests.harness.inventories.less_knowledge import with_less_knowledge
+from tests.harness.long_form import IS_LONG, short_or_long
 
 _IN_SUITE = ("article-lab", "small-business-2", "hyperconverged-2", "inherited-cluster")
 """The others are earlier editions of these, or larger."""

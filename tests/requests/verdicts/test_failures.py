@@ -8,8 +8,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read, barely_read_record
-from changed_clusters import NODE1, NODE2, NODE3, change, cluster_of, vm_on
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
@@ -23,6 +21,8 @@ from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.failure_text import state_each_node, state_failure
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.one_more_vm import NMinus1Check
+from tests.harness.clusters.changed_clusters import NODE1, NODE2, NODE3, change, cluster_of, vm_on
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
 
 IMPORTED = InputSources(origins=(SharedOrigin(Input.RELEASE, Origin(Source.READ), (), ()),))
 SHARE = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=r"\\files\witness")

@@ -16,7 +16,7 @@ from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.verdicts.host_statements import HOST_ASPECTS
 from hvgui.requests.verdicts.vm_room import most_common_vm
 from hvgui.requests.vms.lifecycle import StartVm
-from one_host import desktop, half_read, host_record, server
+from tests.harness.inventories.one_host import desktop, half_read, host_record, server
 
 Json = dict[str, Any]
 

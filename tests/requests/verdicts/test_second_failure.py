@@ -12,7 +12,7 @@ from hvgui.requests.network.cluster_networks import CutLink
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.sans import FailPath
 from hvgui.requests.verdicts.failures import FailureVerdicts
-from long_form import short_or_long
+from tests.harness.long_form import short_or_long
 
 
 def running_vms(lab):

@@ -9,20 +9,6 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from changed_clusters import (
-    NODE1,
-    NODE2,
-    NODE3,
-    change,
-    change_drives,
-    change_nodes,
-    change_pool_volume,
-    cluster_of,
-    spread,
-    task_of,
-    vm_on,
-    with_repairs,
-)
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
@@ -54,8 +40,22 @@ from hvgui.requests.verdicts.assessment import assess, worsened
 from hvgui.requests.verdicts.network_statements import without_network
 from hvgui.requests.verdicts.node_statements import cpu_shares_of, memory_overload, usual_cpu_shares
 from hvgui.requests.verdicts.vm_statements import lost_clients
-from pool_labs import pool_record
-from small_cluster import CLIENTS, MIGRATION
+from tests.harness.clusters.changed_clusters import (
+    NODE1,
+    NODE2,
+    NODE3,
+    change,
+    change_drives,
+    change_nodes,
+    change_pool_volume,
+    cluster_of,
+    spread,
+    task_of,
+    vm_on,
+    with_repairs,
+)
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
+from tests.harness.engine.pool_labs import pool_record
 
 GOOD, UNKNOWN, IN_PROGRESS, WARNING, BAD = Rating
 DOWN = NodeState.DOWN

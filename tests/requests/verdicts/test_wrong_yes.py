@@ -6,9 +6,17 @@ import random
 
 import pytest
 
-from dormant_conditions import NO_ADAPTER
-from fault_product import OBSTACLES, Case, all_cases, answers_of, answers_with, spoiled, wrong_yes
 from hvgui.cluster.records.gaps import Question
+from tests.harness.inventories.dormant_conditions import NO_ADAPTER
+from tests.harness.inventories.fault_product import (
+    OBSTACLES,
+    Case,
+    all_cases,
+    answers_of,
+    answers_with,
+    spoiled,
+    wrong_yes,
+)
 
 
 def test_sound_cluster_gets_every_yes() -> None:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from engine_world import VM, Lab, guest, lab_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.lifecycle import ShutDownVm
 from hvgui.requests.vms.settings import SetIntegrationServices
+from tests.harness.engine.engine_world import VM, Lab, guest, lab_record
 
 
 def test_vm_cant_be_shut_down_without_the_service_for_it() -> None:

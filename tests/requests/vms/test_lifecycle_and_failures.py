@@ -7,7 +7,6 @@ from typing import get_args
 import msgspec
 import pytest
 
-from every_request import ONE_OF_EACH
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -35,8 +34,9 @@ from hvgui.requests.vms.lifecycle import (
     VmRequest,
 )
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from small_cluster import MIGRATION, small_record, small_vm
-from wording import MAX_LETTERS, WIDE, largest, message_problems, title_problems
+from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.clusters.wording import MAX_LETTERS, WIDE, largest, message_problems, title_problems
+from tests.harness.request_cases.every_request import ONE_OF_EACH
 
 VM, NODE = VmId(0), NodeId(0)
 

@@ -17,8 +17,8 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
-from memory_labs import dynamic_guest, memory_record
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 
 VM = VmId(0)
 

@@ -26,7 +26,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.settings import SetCheckpointType, UpdateVmVersion, checkpoint_type
 from hvgui.requests.vms.snapshots import TakeSnapshot, memory_to_keep
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 VM = VmId(0)
 

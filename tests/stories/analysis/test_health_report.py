@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 from pytestqt.qtbot import QtBot
 
-from ailing_cluster import ailing_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.features.analysis import health_report_dialog
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.form_dialog import FormDialog
-from user_actions import press, run_command
+from tests.harness.clusters.ailing_cluster import ailing_record
+from tests.harness.window.user_actions import press, run_command
 
 
 @pytest.mark.thorough

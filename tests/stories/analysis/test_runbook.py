@@ -24,11 +24,11 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import SetNotes
-from mock_cluster import MockCluster
-from round_trip import assert_runbook_matches_lab
-from runbook_labs import record_of
-from small_cluster import small_record
-from user_actions import press, run_command
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
+from tests.harness.runbooks.runbook_labs import record_of
+from tests.harness.window.user_actions import press, run_command
 
 
 def test_completed_steps_are_saved_as_a_runbook(

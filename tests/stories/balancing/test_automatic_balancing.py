@@ -7,7 +7,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel
 
-from collected_inventories import cluster_of
 from hvgui.cluster.records.balancing import LoadWatch, WatchedResource, WatchMode
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES
@@ -20,9 +19,10 @@ from hvgui.lab.importing.samples import load_sample
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from realistic_inventory import realistic_inventory
-from small_cluster import small_record, small_vm
-from user_actions import run_command, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.realistic_inventory import realistic_inventory
+from tests.harness.window.user_actions import run_command, visible_widget
 
 WATCH = LoadWatch(WatchMode.AUTOMATIC, window_seconds=180, aggressiveness=4)
 PROCESSORS = WatchedResource.PROCESSORS

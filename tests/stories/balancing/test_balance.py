@@ -7,7 +7,6 @@ import csv
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read_record
 from hvgui.cluster.records.balancing import AutoBalancer, BalancerMode, Policy
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.tasks import TaskState
@@ -26,8 +25,9 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.membership import StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
-from small_cluster import small_record, small_vm
-from user_actions import run_command, trigger, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.inventories.barely_read import barely_read_record
+from tests.harness.window.user_actions import run_command, trigger, visible_widget
 
 
 def uneven(nodes=3, vms=9):

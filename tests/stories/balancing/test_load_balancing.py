@@ -22,9 +22,9 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
-from lockstep import finish_deferred_work
-from small_cluster import small_record, small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.lockstep import finish_deferred_work
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     label_text,

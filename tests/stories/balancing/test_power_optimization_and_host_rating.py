@@ -12,7 +12,6 @@ from PySide6.QtGui import QDragLeaveEvent, QDragMoveEvent, QHelpEvent
 from PySide6.QtWidgets import QApplication, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
-from engine_world import guest, lab_record
 from hvgui.cluster.records.balancing import LoadWatch, Policy, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -30,7 +29,8 @@ from hvgui.gui.tables.tree_model import vms_as_mime
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
-from user_actions import (
+from tests.harness.engine.engine_world import guest, lab_record
+from tests.harness.window.user_actions import (
     cluster_of,
     label_text,
     press,

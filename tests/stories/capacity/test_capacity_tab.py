@@ -22,11 +22,19 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.lab.running.session import Session
 from hvgui.requests.capacity_options import CapacityOption, NewVmsOption
-from measured_inventories import imported, inventory, vm
-from page_checks import small_picture
-from screens import LAPTOP
-from small_cluster import small_record, small_vm
-from user_actions import cluster_of, main_button, press, run_command, select_object, visible_page, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.inventories.measured_inventories import imported, inventory, vm
+from tests.harness.window.page_checks import small_picture
+from tests.harness.window.screens import LAPTOP
+from tests.harness.window.user_actions import (
+    cluster_of,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 
 @pytest.mark.thorough

@@ -17,9 +17,9 @@ from hvgui.gui.settings.cluster_pages.rule_pages import AffinityRulesPage
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.shell.application import Application
 from hvgui.requests.migration.live_migration import LiveMigrate
-from lockstep import finish_deferred_work
-from small_cluster import small_record
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.window.lockstep import finish_deferred_work
+from tests.harness.window.user_actions import (
     cluster_of,
     main_button,
     open_settings,

@@ -27,9 +27,9 @@ from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import OwnerList
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.nodes.failures import CrashNode
-from memory_labs import dynamic_guest, memory_record
-from small_cluster import small_record, small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     main_button,

@@ -13,7 +13,6 @@ from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QDialog, QMenu, QSpinBox
 from pytestqt.qtbot import QtBot
 
-from failure_dialog import forecast_text, open_failure, simulate_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel
@@ -28,8 +27,9 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
-from small_cluster import small_record, small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.failure_dialog import forecast_text, open_failure, simulate_failure
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     label_text,

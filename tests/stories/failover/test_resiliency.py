@@ -8,7 +8,6 @@ import pytest
 from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 
-from failure_dialog import forecast_text, open_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.records.storage import Volume
@@ -25,8 +24,9 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.failover.resiliency import SetVmResiliency
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
-from small_cluster import small_record, small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.failure_dialog import forecast_text, open_failure
+from tests.harness.window.user_actions import (
     cluster_of,
     open_settings,
     press,

@@ -7,7 +7,6 @@ from collections.abc import Callable
 import pytest
 from pytestqt.qtbot import QtBot
 
-from failure_dialog import simulate_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import SanId
@@ -17,8 +16,16 @@ from hvgui.gui.details.state_line import state_line
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.model.objects import Kind, Ref, place_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from site_labs import SOUTH, stored, two_sites
-from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
+from tests.harness.engine.site_labs import SOUTH, stored, two_sites
+from tests.harness.window.failure_dialog import simulate_failure
+from tests.harness.window.user_actions import (
+    cluster_of,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 
 @pytest.mark.thorough

@@ -7,7 +7,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
-from failure_dialog import forecast_text, open_failure, simulate_failure
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS
 from hvgui.cluster.records.tasks import TaskKind
@@ -24,9 +23,10 @@ from hvgui.gui.features.overview.lab_cards import LabCards
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, link_ref, node_ref
 from hvgui.requests.nodes.failures import CrashNode
-from pool_labs import pool_record
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
-from user_actions import cluster_of, press, run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.window.failure_dialog import forecast_text, open_failure, simulate_failure
+from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_widget
 
 
 def _record():

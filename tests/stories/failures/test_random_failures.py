@@ -9,7 +9,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 from pytestqt.qtbot import QtBot
 
-from failure_dialog import forecast_text, open_failure
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import Chaos, FaultKind
@@ -18,8 +17,9 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
-from small_cluster import small_record, small_vm
-from user_actions import main_button, press, reveal
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.failure_dialog import forecast_text, open_failure
+from tests.harness.window.user_actions import main_button, press, reveal
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -14,7 +14,6 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QPushButton
 
-from fonts import fixed_font
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -40,11 +39,12 @@ from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
-from mock_cluster import PWSH, MockCluster
-from scripted_steps import RealStepScript, ScriptedSender
-from stepped_source import SteppedSource
-from strictness.surroundings import OWN_FIXED_FAMILY
-from user_actions import main_button, select_object, trigger, visible_widget
+from tests.harness.powershell.mock_cluster import PWSH, MockCluster
+from tests.harness.real_cluster.scripted_steps import RealStepScript, ScriptedSender
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.strictness.surroundings import OWN_FIXED_FAMILY
+from tests.harness.window.fonts import fixed_font
+from tests.harness.window.user_actions import main_button, select_object, trigger, visible_widget
 
 
 @pytest.fixture(scope="module")

@@ -5,7 +5,6 @@ from datetime import datetime
 import pytest
 from PySide6.QtCore import Qt
 
-from drawn_text import drawn_text
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.exchange.recording.source import ClockSet
 from hvgui.gui.model.terms import clock_text, real_tick_text, round_moments
@@ -13,9 +12,10 @@ from hvgui.gui.shell.following.time_controls import TimeControls
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.lab.running.session import Session
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from recorded_clusters import DAY_MS, cluster_record
-from stepped_source import SteppedSource
-from user_actions import run_command
+from tests.harness.real_cluster.recorded_clusters import DAY_MS, cluster_record
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.window.drawn_text import drawn_text
+from tests.harness.window.user_actions import run_command
 
 
 @pytest.mark.thorough

@@ -3,8 +3,6 @@
 import pytest
 from PySide6.QtWidgets import QLineEdit, QListView
 
-from drawn_text import drawn_text
-from followed_failures import FailingCluster
 from hvgui import Lab
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.details.properties import properties
@@ -17,8 +15,10 @@ from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.tables.storage_columns import _letters
 from hvgui.lab.importing.ongoing_failure import NodeFate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from stepped_source import SteppedSource
-from user_actions import press, run_command, select_object, visible_widget
+from tests.harness.real_cluster.followed_failures import FailingCluster
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.window.drawn_text import drawn_text
+from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
 
 @pytest.mark.thorough

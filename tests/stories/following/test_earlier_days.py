@@ -2,10 +2,10 @@
 
 import pytest
 
-from followed_night import VICTIM, FollowedNight
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
 from hvgui.requests.nodes.failures import CrashNode
-from stepped_source import SteppedSource
+from tests.harness.real_cluster.followed_night import VICTIM, FollowedNight
+from tests.harness.real_cluster.stepped_source import SteppedSource
 
 
 @pytest.mark.thorough

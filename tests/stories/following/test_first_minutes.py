@@ -7,13 +7,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from followed_window import FollowedWindow
 from hvgui.gui.commands.availability import verdict
 from hvgui.gui.features.vms import vmconnect
 from hvgui.gui.model.objects import vm_ref
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from scripted_cluster import AsSteppedSource, small_record
-from slow_collector import SlowlyCollected
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.scripted_cluster import AsSteppedSource, small_record
+from tests.harness.real_cluster.slow_collector import SlowlyCollected
 
 
 def test_window_opens_with_the_states_and_fills_in_the_rest(follow: Callable[..., FollowedWindow]) -> None:

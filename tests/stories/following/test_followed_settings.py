@@ -9,13 +9,13 @@ from msgspec.structs import replace
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from followed_window import FollowedWindow
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
-from user_actions import cluster_of, label_text, main_button, open_settings
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.window.user_actions import cluster_of, label_text, main_button, open_settings
 
 Follow = Callable[..., FollowedWindow]
 

@@ -15,8 +15,6 @@ from PySide6.QtWidgets import QApplication, QDialog, QFileDialog, QPushButton, Q
 from pytestqt.qtbot import QtBot
 from shiboken6 import delete, isValid
 
-from drawn_text import drawn_text, hints
-from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
@@ -46,9 +44,11 @@ from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import PracticeSender
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from newcomer import Newcomer
-from stepped_source import SteppedSource
-from user_actions import main_button, press, run_command, select_object, visible_widget
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.window.drawn_text import drawn_text, hints
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import main_button, press, run_command, select_object, visible_widget
 
 Follow = Callable[..., FollowedWindow]
 _CLUSTER = Ref(Kind.CLUSTER)

@@ -9,8 +9,6 @@ from pathlib import Path
 import pytest
 from pytestqt.qtbot import QtBot
 
-from collector_runs import needs_powershell
-from followed_window import FollowedWindow
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.vms import VmState
@@ -21,7 +19,9 @@ from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
-from scripted_cluster import AsSteppedSource, RealScript, ScriptedCluster, small_record
+from tests.harness.inventories.collector_runs import needs_powershell
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.scripted_cluster import AsSteppedSource, RealScript, ScriptedCluster, small_record
 
 pytestmark = needs_powershell
 HV01, HV02, HV03 = map(NodeId, range(3))

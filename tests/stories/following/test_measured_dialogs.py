@@ -11,9 +11,6 @@ from msgspec.structs import replace
 from PySide6.QtGui import QGuiApplication
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_texts
-from drawn_text import drawn_text
-from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB
@@ -33,8 +30,11 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from live_dialogs import chart_of
-from user_actions import press, run_command, select_object, visible_widget
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.drawn_text import drawn_text
+from tests.harness.window.live_dialogs import chart_of
+from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
 Follow = Callable[..., FollowedWindow]
 _ONLY_SIMULATED = re.compile(r"\bnan\b|S-1-5|clients|connections?\b|video|balloon|simulate|the clock", re.IGNORECASE)

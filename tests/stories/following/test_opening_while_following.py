@@ -12,7 +12,6 @@ from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QPushButton
 from pytestqt.qtbot import QtBot
 
-from followed_window import FollowedWindow
 from hvgui.exchange.building.lab_plan import ARTICLE
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.shell import other_window
@@ -23,7 +22,8 @@ from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.style.settings import remember_file
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.running.session import Session
-from user_actions import trigger
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.window.user_actions import trigger
 
 Way = Callable[[MainWindow, Path], object]
 

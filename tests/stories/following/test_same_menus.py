@@ -8,8 +8,6 @@ import pytest
 from PySide6.QtWidgets import QApplication, QMenu
 from pytestqt.qtbot import QtBot
 
-from every_dialog import every_object
-from followed_window import FollowedWindow
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.model.objects import Kind, vm_ref
@@ -18,7 +16,9 @@ from hvgui.gui.shell.menus.command_menus import LaidOutMenu
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.lab.running.session import Session
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 SAMPLE = "article-lab"
 _ONLY_WHILE_FOLLOWING = {"file.allow-changes", "file.steps", "vm.connect"}

@@ -3,8 +3,6 @@
 import pytest
 from msgspec.structs import replace
 
-from drawn_text import drawn_text
-from followed_failures import FailingCluster
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.balancing.balance.load_graphs import draw_spread
@@ -14,9 +12,11 @@ from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.space.reach import volume_reach
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.verdicts.assessment import assess
-from pool_labs import pool_record
-from stepped_source import SteppedSource
-from user_actions import label_text, run_command, select_object, visible_widget
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.real_cluster.followed_failures import FailingCluster
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.window.drawn_text import drawn_text
+from tests.harness.window.user_actions import label_text, run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
 _CLUSTER = Ref(Kind.CLUSTER)

@@ -18,7 +18,7 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.requests.health.report import HealthReport
-from user_actions import (
+from tests.harness.window.user_actions import (
     cluster_of,
     press,
     run_command,

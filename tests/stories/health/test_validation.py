@@ -13,7 +13,6 @@ from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QFileDialog, QMenu
 from pytestqt.qtbot import QtBot
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationReport, Verdict
@@ -30,7 +29,8 @@ from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, last_report, report_path
 from hvgui.requests.nodes.failures import CrashNode
-from user_actions import reveal, trigger, visible_widget
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.window.user_actions import reveal, trigger, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -13,8 +13,6 @@ from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QFileDialog
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_texts
-from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.releases.profiles import PROFILES
@@ -30,10 +28,12 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.worker_thread import FileWork
 from hvgui.requests.health.report import HealthReport
 from hvgui.requests.nodes.failures import CrashNode
-from less_knowledge import OMISSIONS
-from pool_labs import pool_record
-from small_cluster import small_record, small_vm
-from user_actions import cluster_of, run_command, select_object, trigger, visible_widget
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.inventories.less_knowledge import OMISSIONS
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.user_actions import cluster_of, run_command, select_object, trigger, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -28,7 +28,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ShutDownVm
-from user_actions import press, reveal, visible_widget
+from tests.harness.window.user_actions import press, reveal, visible_widget
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

@@ -18,9 +18,9 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import PauseVm
-from lockstep import PATIENCE_SECONDS
-from small_cluster import small_record, small_vm
-from user_actions import trigger
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import trigger
 
 VM = VmId(0)
 

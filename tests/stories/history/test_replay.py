@@ -15,8 +15,8 @@ from hvgui.gui.shell.opening import REPLAY_END_VARIABLE, SPEED_VARIABLE
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.requests.nodes.failures import CrashNode
-from replayed_outages import cluster_with, vm_on
-from user_actions import select_object, visible_widget
+from tests.harness.answers.replayed_outages import cluster_with, vm_on
+from tests.harness.window.user_actions import select_object, visible_widget
 
 SAMPLE = "todays-business"
 SHORTER_WAIT = "Wait 30 s for an isolated node: 3 min 30 s less for every VM"

@@ -39,10 +39,10 @@ from hvgui.lab.messages.frames import Timeline
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
-from lockstep import PATIENCE_SECONDS, finish_deferred_work
-from small_cluster import small_record
-from strictness.expectations import Expectation
-from user_actions import main_button, reveal, select_object, trigger, visible_page, visible_widget
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.strictness.expectations import Expectation
+from tests.harness.window.lockstep import PATIENCE_SECONDS, finish_deferred_work
+from tests.harness.window.user_actions import main_button, reveal, select_object, trigger, visible_page, visible_widget
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

@@ -14,8 +14,6 @@ from PySide6.QtGui import QHelpEvent
 from PySide6.QtWidgets import QApplication, QFileDialog, QLabel
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_texts
-from followed_window import FollowedWindow
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.incident import IncidentKind, SpanState, WhatHappened
@@ -31,11 +29,13 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.lab.incidents.from_logs import account as log_account
 from hvgui.requests.nodes.failures import CrashNode
-from made_up_incidents import crash, evening, logged, night_of, restarted, span
-from page_checks import MIN_PICTURE_PIXELS
-from site_labs import NORTH, stored, two_sites
-from user_actions import press, run_command, select_object, visible_widget
-from written_logs import WrittenLogs
+from tests.harness.answers.made_up_incidents import crash, evening, logged, night_of, restarted, span
+from tests.harness.answers.written_logs import WrittenLogs
+from tests.harness.engine.site_labs import NORTH, stored, two_sites
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.page_checks import MIN_PICTURE_PIXELS
+from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
 EVENTS = Ref(Kind.EVENTS)
 

@@ -13,8 +13,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QLabel
 from pytestqt.qtbot import QtBot
 
-from followed_failures import FailingCluster
-from followed_window import FollowedWindow
 from hvgui import Lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import NetworkAdapter, VmState
@@ -27,9 +25,11 @@ from hvgui.gui.shell.time_row import TimeRow
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.shipped import shipped_file
-from small_cluster import CLIENTS, small_record, small_vm
-from stepped_source import SteppedSource
-from user_actions import label_text, select_object
+from tests.harness.clusters.small_cluster import CLIENTS, small_record, small_vm
+from tests.harness.real_cluster.followed_failures import FailingCluster
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.stepped_source import SteppedSource
+from tests.harness.window.user_actions import label_text, select_object
 
 EVENTS = Ref(Kind.EVENTS)
 

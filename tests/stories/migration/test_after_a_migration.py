@@ -9,7 +9,6 @@ import pytest
 from PySide6.QtCore import QPoint
 from pytestqt.qtbot import QtBot
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import nanoseconds
@@ -22,6 +21,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
+from tests.harness.clusters.first_lab import first_lab
 
 Furnish = Callable[[ClusterRecord], Application]
 

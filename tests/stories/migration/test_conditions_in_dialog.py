@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import pytest
 
-from collected_inventories import cluster_of
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import WHY
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.requests.conditions.checked import WHAT_WAS_CHECKED
 from hvgui.requests.migration.live_migration import LiveMigrate
-from migrate_dialog import open_migrate_dialog
-from migration_cases import CASES, ELM, ERP, WEB
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.request_cases.migration_cases import CASES, ELM, ERP, WEB
+from tests.harness.window.migrate_dialog import open_migrate_dialog
 
 RATINGS = {"refused": Rating.BAD, "warned": Rating.WARNING}
 

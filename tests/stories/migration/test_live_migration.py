@@ -14,8 +14,6 @@ from PySide6.QtCore import QEvent, Qt
 from PySide6.QtWidgets import QApplication, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_painted_texts
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.tasks import TaskKind, TaskState
@@ -55,11 +53,13 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import CutLink, SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode
-from live_dialogs import assert_in_view, assert_moves, last_value, pause, right_click
-from migrate_dialog import bare_context, has_both_forecasts, open_migrate_dialog
-from screens import LAPTOP, assert_on_screen
-from small_cluster import small_record, small_vm
-from user_actions import cluster_of, press, select_object, visible_widget
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.cut_text import cut_painted_texts
+from tests.harness.window.live_dialogs import assert_in_view, assert_moves, last_value, pause, right_click
+from tests.harness.window.migrate_dialog import bare_context, has_both_forecasts, open_migrate_dialog
+from tests.harness.window.screens import LAPTOP, assert_on_screen
+from tests.harness.window.user_actions import cluster_of, press, select_object, visible_widget
 
 FAST = 60.0
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from collected_inventories import cluster_of
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve, MemoryRegion, WritePattern
 from hvgui.cluster.releases.profiles import PROFILES
@@ -17,11 +16,12 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.vms import pass_per_mille
 from hvgui.gui.model.objects import vm_ref
 from hvgui.lab.importing.samples import load_sample
-from live_dialogs import pause, right_click
-from realistic_inventory import realistic_inventory, vm_entry
-from round_trip import assert_runbook_matches_lab
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
-from user_actions import visible_widget
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.realistic_inventory import realistic_inventory, vm_entry
+from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
+from tests.harness.window.live_dialogs import pause, right_click
+from tests.harness.window.user_actions import visible_widget
 
 LIVE = TaskKind.LIVE_MIGRATION
 _BUSIEST_AT_MIDNIGHT = Load(cpu=LoadCurve(CurveKind.DAILY, level=0.4, swing=0.399, peak_seconds=0.0))

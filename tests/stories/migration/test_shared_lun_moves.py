@@ -18,9 +18,9 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
-from migrate_dialog import open_migrate_dialog
-from storage_labs import OWN, busy_guest, storage_record
-from user_actions import main_button, press, reveal, trigger, visible_question
+from tests.harness.engine.storage_labs import OWN, busy_guest, storage_record
+from tests.harness.window.migrate_dialog import open_migrate_dialog
+from tests.harness.window.user_actions import main_button, press, reveal, trigger, visible_question
 
 Furnish = Callable[[ClusterRecord], Application]
 

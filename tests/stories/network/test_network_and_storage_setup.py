@@ -13,8 +13,8 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
 from hvgui.gui.model.objects import Kind, Ref, link_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.forms.form_page import FormPage
-from small_cluster import MIGRATION, small_record
-from user_actions import (
+from tests.harness.clusters.small_cluster import MIGRATION, small_record
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     main_button,

@@ -9,8 +9,6 @@ from msgspec.structs import replace
 from PySide6.QtCore import QPointF, Qt
 from pytestqt.qtbot import QtBot
 
-from engine_world import lab_record
-from failure_dialog import simulate_failure
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
@@ -24,8 +22,10 @@ from hvgui.gui.tables.network_columns import NETWORK_TABLE
 from hvgui.lab.importing.samples import load_sample
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
-from small_cluster import MIGRATION, small_record, small_vm
-from user_actions import label_text, reveal, trigger
+from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.engine.engine_world import lab_record
+from tests.harness.window.failure_dialog import simulate_failure
+from tests.harness.window.user_actions import label_text, reveal, trigger
 
 Furnish = Callable[[ClusterRecord], Application]
 

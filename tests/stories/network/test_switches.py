@@ -8,14 +8,14 @@ from msgspec.structs import replace
 from PySide6.QtWidgets import QDialog
 from pytestqt.qtbot import QtBot
 
-from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, VM, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.model.objects import Kind, Ref, node_ref, switch_ref, vm_ref
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.application import Application
-from user_actions import cluster_of, main_button, press, trigger, visible_page
+from tests.harness.engine.engine_world import CLIENTS, MIGRATION, NODE1, NODE2, VM, guest, lab_record
+from tests.harness.window.user_actions import cluster_of, main_button, press, trigger, visible_page
 
 Furnish = Callable[[ClusterRecord], Application]
 

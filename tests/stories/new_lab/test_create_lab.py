@@ -28,7 +28,7 @@ from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from hvgui.gui.features.new_lab.create_lab.proposals import FIRST_PLAN, TEST_LAB_PLAN
 from hvgui.gui.widgets.forms.fields import Field
 from hvgui.lab.health.check import check_health
-from newcomer import Newcomer
+from tests.harness.window.newcomer import Newcomer
 
 
 class Planner:

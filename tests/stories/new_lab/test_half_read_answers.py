@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read, barely_read_record
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
@@ -21,7 +20,8 @@ from hvgui.gui.tables.network_columns import NETWORK_TABLE
 from hvgui.lab.capacity.options import option_rows
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.requests.verdicts.node_statements import quorum_statement
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
 
 
 def _capacity(folder, inventory):

@@ -7,7 +7,6 @@ import json
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.tasks import MigrationResult
@@ -27,8 +26,9 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
-from small_cluster import small_record, small_vm
-from user_actions import label_text
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.window.user_actions import label_text
 
 
 def _without_third_node(folder):

@@ -18,8 +18,8 @@ from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy, ReadClusterPage
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.form_dialog import FormDialog
-from small_cluster import small_record
-from user_actions import cluster_of, press, run_command, visible_page, visible_widget
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.window.user_actions import cluster_of, press, run_command, visible_page, visible_widget
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the mock is a script of a Unix shell")
 

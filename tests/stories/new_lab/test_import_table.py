@@ -19,8 +19,8 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.opening import TableFound, WhatToOpen, open_lab
 from hvgui.gui.shell.window_services import describes_vms
 from hvgui.gui.widgets.worker_thread import Channel
-from rvtools_export import rvtools_sheets
-from workbook_writing import write_workbook
+from tests.harness.files.rvtools_export import rvtools_sheets
+from tests.harness.files.workbook_writing import write_workbook
 
 
 @pytest.fixture

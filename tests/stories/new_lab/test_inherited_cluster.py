@@ -10,7 +10,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.features.new_lab.import_cluster import ReadBy
 from hvgui.gui.shell.application import Application
-from user_actions import cluster_of, main_button, press, run_command, visible_page
+from tests.harness.window.user_actions import cluster_of, main_button, press, run_command, visible_page
 
 
 @pytest.mark.thorough

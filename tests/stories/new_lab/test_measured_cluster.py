@@ -10,16 +10,16 @@ import pytest
 from PySide6.QtWidgets import QApplication, QDialog, QPushButton
 from pytestqt.qtbot import QtBot
 
-from collector_runs import MEASURED_MOCKS, QUIET, needs_powershell
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.new_lab.import_cluster import ReadClusterPage
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
-from powershell_program import POWERSHELL
-from small_cluster import small_record
-from user_actions import cluster_of, press, run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.inventories.collector_runs import MEASURED_MOCKS, QUIET, needs_powershell
+from tests.harness.powershell.program import POWERSHELL
+from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_widget
 
 pytestmark = [
     needs_powershell,

@@ -7,7 +7,6 @@ import re
 import pytest
 from msgspec.structs import replace
 
-from disk_cases import Grove
 from hvgui.cluster.records.storage import DiskKind, FileSystem
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
@@ -26,8 +25,16 @@ from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
 from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from live_dialogs import assert_in_view, chart_of, right_click
-from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
+from tests.harness.request_cases.disk_cases import Grove
+from tests.harness.window.live_dialogs import assert_in_view, chart_of, right_click
+from tests.harness.window.user_actions import (
+    cluster_of,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 
 @pytest.fixture

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.vms.import_vm.contents import vm_summary
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
-from user_actions import cluster_of, run_command, select_object, visible_widget
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
 
 def _web(app):

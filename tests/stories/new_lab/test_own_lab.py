@@ -6,13 +6,13 @@ from typing import Any
 
 import pytest
 
-from full_volume import fills_volume, moves_vms_off
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import vm_ref
-from newcomer import Newcomer
-from user_actions import run_command, select_object
+from tests.harness.window.full_volume import fills_volume, moves_vms_off
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import run_command, select_object
 
 OWN_VM = "VM01"
 

@@ -16,8 +16,8 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.rows import row_of
 from hvgui.gui.settings.window import SettingsWindow
-from user_actions import run_command, select_object, visible_widget
-from withheld_facts import cluster_of, sound_inventory, with_failed_query
+from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory, with_failed_query
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 
 def _open(qtbot, app, command):

@@ -21,7 +21,7 @@ from hvgui.gui.model import question_thread
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, drive_ref
 from hvgui.gui.shell.application import Application
-from user_actions import cluster_of, label_text, press, run_command, visible_page, visible_widget
+from tests.harness.window.user_actions import cluster_of, label_text, press, run_command, visible_page, visible_widget
 
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 

@@ -11,7 +11,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLabel
 from pytestqt.qtbot import QtBot
 
-from every_place import drawn_inventory, lab_of
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
@@ -31,9 +30,10 @@ from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.source_tag import SourceTag
 from hvgui.lab.importing.inventory import import_inventory
-from lockstep import finish_deferred_work
-from measured_inventory import measured_inventory, saved
-from user_actions import (
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.inventories.measured_inventory import measured_inventory, saved
+from tests.harness.window.lockstep import finish_deferred_work
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     label_text,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -12,9 +11,10 @@ from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.host_rating import TargetList
-from less_knowledge import OMISSIONS
-from migrate_dialog import open_migrate_dialog
-from user_actions import cluster_of, label_text, run_command, select_object, visible_widget
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.inventories.less_knowledge import OMISSIONS
+from tests.harness.window.migrate_dialog import open_migrate_dialog
+from tests.harness.window.user_actions import cluster_of, label_text, run_command, select_object, visible_widget
 
 
 @pytest.fixture

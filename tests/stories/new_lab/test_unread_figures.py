@@ -5,7 +5,6 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from barely_read import GB, barely_read, barely_read_record
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.nodes.add_node_form import NewServerForm
@@ -19,8 +18,16 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from lockstep import PATIENCE_SECONDS
-from user_actions import answer_text, label_text, main_button, run_command, select_object, visible_widget
+from tests.harness.inventories.barely_read import GB, barely_read, barely_read_record
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import (
+    answer_text,
+    label_text,
+    main_button,
+    run_command,
+    select_object,
+    visible_widget,
+)
 
 pytestmark = pytest.mark.thorough
 

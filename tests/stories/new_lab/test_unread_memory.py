@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from PySide6.QtCore import Qt
 
-from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
@@ -18,9 +17,10 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.gui.widgets.question import RequestQuestion
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from less_knowledge import OMISSIONS
-from lockstep import PATIENCE_SECONDS
-from user_actions import (
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.inventories.less_knowledge import OMISSIONS
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import (
     cluster_of,
     label_text,
     main_button,

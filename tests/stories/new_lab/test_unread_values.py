@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.records.vm_settings import Scheduling
@@ -28,9 +27,17 @@ from hvgui.requests.core.powershell import NOTHING
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy
 from hvgui.requests.failover.resiliency import SetResiliency
 from hvgui.simulation import Lab
-from read_in_full import imported
-from two_worlds import unread_node
-from user_actions import answer_text, label_text, open_settings, run_command, select_object, visible_widget
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.inventories.read_in_full import imported
+from tests.harness.inventories.two_worlds import unread_node
+from tests.harness.window.user_actions import (
+    answer_text,
+    label_text,
+    open_settings,
+    run_command,
+    select_object,
+    visible_widget,
+)
 
 
 def _rows(app, ref):

@@ -11,7 +11,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_texts
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -34,9 +33,18 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode, EvictNode
 from hvgui.requests.nodes.servers import NewServer, RemoveServer
 from hvgui.requests.vms.settings import SetDvdDrive
-from pool_labs import pool_record
-from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
-from user_actions import label_text, press, reveal, run_command, select_object, trigger, visible_widget
+from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.user_actions import (
+    label_text,
+    press,
+    reveal,
+    run_command,
+    select_object,
+    trigger,
+    visible_widget,
+)
 
 NEW = NodeId(2)
 Furnish = Callable[[ClusterRecord], Application]

@@ -6,7 +6,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
-from endangered_requests import AILMENTS
 from hvgui.cluster.records.gaps import BadState, FactGaps, ReportedFault
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.vm_settings import MoveType
@@ -29,9 +28,10 @@ from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import SetDvdDrive
-from pool_labs import pool_record
-from small_cluster import small_record, small_vm
-from user_actions import cluster_of, run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.request_cases.endangered_requests import AILMENTS
+from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
 FIRST = NodeId(0)
 

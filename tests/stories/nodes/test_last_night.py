@@ -14,10 +14,10 @@ from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.nodes.maintenance.remembered import remember_choices, remembered_choices
 from hvgui.gui.features.nodes.night_comparison import LastNightComparison
 from hvgui.gui.shell.application import Application
-from logged_nights import Logs
-from measured_inventories import imported
-from small_cluster import small_record
-from user_actions import cluster_of, label_text, press, run_command, visible_widget
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.inventories.logged_nights import Logs
+from tests.harness.inventories.measured_inventories import imported
+from tests.harness.window.user_actions import cluster_of, label_text, press, run_command, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -28,8 +28,8 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
-from small_cluster import small_record, small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.user_actions import (
     cluster_of,
     press,
     reveal,

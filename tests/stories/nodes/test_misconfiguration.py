@@ -22,8 +22,8 @@ from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.lab.health.check import validate
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.validation.running import BY_ID, ValidationPlan
-from small_cluster import small_record, small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     main_button,

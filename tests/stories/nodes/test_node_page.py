@@ -6,8 +6,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
-from barely_read import barely_read, barely_read_record
-from card_actions import drag_to_point, drop_at_point
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.gui.features.nodes.add_node_dialog import AddNodeDialog
@@ -15,8 +13,17 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.requests.migration.storage_migration import MoveStorage
-from small_cluster import small_record, small_vm
-from user_actions import answer_text, main_button, run_command, select_object, visible_page, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.window.card_actions import drag_to_point, drop_at_point
+from tests.harness.window.user_actions import (
+    answer_text,
+    main_button,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 
 def _page_of(app, node):

@@ -33,8 +33,8 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.settings import SetNotes
-from small_cluster import small_record, small_vm
-from user_actions import cluster_of, label_text, press, run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.user_actions import cluster_of, label_text, press, run_command, select_object, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 _TRANSCRIPT = """\

@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 from pytestqt.qtbot import QtBot
 
-from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.jobs.phase import JobPhase
@@ -18,10 +17,11 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.style.settings import recent_files
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import StartVm
-from live_dialogs import right_click
-from one_host import desktop, half_read, host_record, server
-from screens import LAPTOP, assert_on_screen, use_screen
-from user_actions import cluster_of, run_command, visible_question, visible_widget
+from tests.harness.inventories.one_host import desktop, half_read, host_record, server
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.window.live_dialogs import right_click
+from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
+from tests.harness.window.user_actions import cluster_of, run_command, visible_question, visible_widget
 
 pytestmark = pytest.mark.thorough
 Furnish = Callable[[ClusterRecord], Application]

@@ -6,8 +6,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QPushButton
 
-from disk_cases import CASES, Grove, fill_volume1
-from every_place import drawn_inventory, lab_of
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -26,9 +24,27 @@ from hvgui.gui.widgets.step_list import StepState
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, last_value, pause, right_click
-from round_trip import assert_runbook_matches_lab
-from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
+from tests.harness.answers.every_place import drawn_inventory, lab_of
+from tests.harness.request_cases.disk_cases import CASES, Grove, fill_volume1
+from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
+from tests.harness.window.live_dialogs import (
+    assert_in_view,
+    assert_moves,
+    assert_working,
+    chart_of,
+    last_value,
+    pause,
+    right_click,
+)
+from tests.harness.window.user_actions import (
+    cluster_of,
+    label_text,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_widget,
+)
 
 SAMPLE = "article-lab"
 SCSI = Controller.SCSI

@@ -27,9 +27,9 @@ from hvgui.gui.style.theme import Theme
 from hvgui.gui.widgets.file_page import FilePage
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.worker_thread import Channel
-from lockstep import PATIENCE_SECONDS
-from storage_labs import busy_guest, storage_record
-from user_actions import label_text, main_button, press, reveal, trigger
+from tests.harness.engine.storage_labs import busy_guest, storage_record
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import label_text, main_button, press, reveal, trigger
 
 Furnish = Callable[[ClusterRecord], Application]
 P = TypeVar("P", bound=FormPage)

@@ -4,16 +4,23 @@ from __future__ import annotations
 
 import pytest
 
-from cut_text import cut_texts
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.space.folder_field import FolderField
 from hvgui.gui.space.volume_chooser import VolumeChooser
-from import_labs import vm_named
-from read_in_full import imported
-from scattered_files import DEFAULT_FOLDER, OWN_FOLDER, variant
-from user_actions import answer_text, cluster_of, run_command, select_object, send_job, visible_widget
+from tests.harness.inventories.read_in_full import imported
+from tests.harness.inventories.scattered_files import DEFAULT_FOLDER, OWN_FOLDER, variant
+from tests.harness.request_cases.import_labs import vm_named
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.user_actions import (
+    answer_text,
+    cluster_of,
+    run_command,
+    select_object,
+    send_job,
+    visible_widget,
+)
 
 NOT_KNOWN = "Not known. Enter a folder."
 

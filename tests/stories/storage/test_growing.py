@@ -20,8 +20,8 @@ from hvgui.lab.importing.samples import load_sample
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.extend_volume import ExtendVolume
-from live_dialogs import assert_in_view, chart_of
-from user_actions import (
+from tests.harness.window.live_dialogs import assert_in_view, chart_of
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     main_button,

@@ -7,8 +7,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtGui import QColor
 
-from cut_text import cut_painted_texts
-from disk_cases import Grove
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.results.metrics import disk_latency_seconds
 from hvgui.cluster.results.rating import Rating
@@ -23,8 +21,10 @@ from hvgui.gui.widgets.step_list import ListedStep, StepList, StepState
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from live_dialogs import pause
-from user_actions import cluster_of, press, run_command, select_object, visible_widget
+from tests.harness.request_cases.disk_cases import Grove
+from tests.harness.window.cut_text import cut_painted_texts
+from tests.harness.window.live_dialogs import pause
+from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.usefixtures("forecasts_in_this_process")
 

@@ -15,9 +15,9 @@ from hvgui.gui.space.folder_field import FolderField
 from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.space.volume_chooser import VolumeChooser
 from hvgui.gui.widgets.source_tag import SourceTag
-from live_dialogs import chart_of
-from places_with_space import inventory_with, lab_from
-from user_actions import (
+from tests.harness.inventories.places_with_space import inventory_with, lab_from
+from tests.harness.window.live_dialogs import chart_of
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     main_button,

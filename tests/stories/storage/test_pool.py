@@ -12,7 +12,6 @@ from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QLabel, QMenu, QRadioButton
 from pytestqt.qtbot import QtBot
 
-from failure_dialog import open_failure, simulate_failure
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -38,8 +37,9 @@ from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.storage.pool import FailDrive, ReplaceDrive
-from pool_labs import pool_record
-from user_actions import (
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.window.failure_dialog import open_failure, simulate_failure
+from tests.harness.window.user_actions import (
     cluster_of,
     label_text,
     main_button,

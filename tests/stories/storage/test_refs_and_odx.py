@@ -5,8 +5,8 @@ from __future__ import annotations
 from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.gui.model.objects import Kind, Ref
-from small_cluster import small_record
-from user_actions import cluster_of, press, run_command, select_object, visible_page
+from tests.harness.clusters.small_cluster import small_record
+from tests.harness.window.user_actions import cluster_of, press, run_command, select_object, visible_page
 
 
 def test_settings_choose_refs_and_odx(qtbot, furnished):

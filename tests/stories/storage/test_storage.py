@@ -28,7 +28,7 @@ from hvgui.gui.model.objects import Kind, Ref, disk_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.requests.migration.quick_migration import MoveVm
 from hvgui.requests.storage.sans import FailPath, RestorePath
-from user_actions import (
+from tests.harness.window.user_actions import (
     answer_text,
     main_button,
     press,

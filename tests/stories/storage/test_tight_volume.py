@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read, barely_read_record
 from hvgui.cluster.records.storage import Controller
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
@@ -15,11 +14,12 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.requests.storage.extend_volume import ExtendVolume
-from live_dialogs import blue_buttons
-from newcomer import Newcomer
-from space_labs import cluster_with, guest_of
-from storage_labs import VOLUME1, VOLUME2
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.window.live_dialogs import blue_buttons
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
 

@@ -12,9 +12,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QLabel, QMenu
 
-from collected_inventories import cluster_of
-from cut_text import cut_texts
-from full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off, reads_status
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VolumeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
@@ -30,11 +27,14 @@ from hvgui.requests.checks.volume_choice import volume_options
 from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.sans import FailPath, FailSan
-from newcomer import Newcomer
-from realistic_inventory import realistic_inventory
-from space_labs import cluster_with, guest_of
-from storage_labs import SAN, SPARE, SPARE2, VOLUME1, VOLUME2, disk
-from user_actions import run_command, select_object
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import SAN, SPARE, SPARE2, VOLUME1, VOLUME2, disk
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.realistic_inventory import realistic_inventory
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.full_volume import adds_storage, fills_volume, looks_at_volume, moves_vms_off, reads_status
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import run_command, select_object
 
 
 @pytest.fixture

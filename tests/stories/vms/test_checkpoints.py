@@ -10,8 +10,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QLabel, QTreeWidgetItem, QWidget
 from pytestqt.qtbot import QtBot
 
-from broken_chains import inventory_with
-from collected_inventories import cluster_of
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.tasks import TaskKind
@@ -29,10 +27,12 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
-from lockstep import PATIENCE_SECONDS
-from snapshot_labs import R2, machine, snapshot_lab
-from storage_labs import busy_guest, storage_record
-from user_actions import (
+from tests.harness.engine.snapshot_labs import R2, machine, snapshot_lab
+from tests.harness.engine.storage_labs import busy_guest, storage_record
+from tests.harness.inventories.broken_chains import inventory_with
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import (
     main_button,
     press,
     reveal,

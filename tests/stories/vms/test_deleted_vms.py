@@ -26,9 +26,9 @@ from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from small_cluster import CLIENTS
-from storage_labs import busy_guest, storage_record
-from user_actions import open_settings, press, reveal, trigger
+from tests.harness.clusters.small_cluster import CLIENTS
+from tests.harness.engine.storage_labs import busy_guest, storage_record
+from tests.harness.window.user_actions import open_settings, press, reveal, trigger
 
 VM, OTHER = VmId(0), VmId(1)
 Furnish = Callable[[ClusterRecord], Application]

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QPushButton
 
-import collected_inventories
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
@@ -22,13 +21,29 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.shipped import shipped_file
-from live_dialogs import assert_in_view, assert_moves, assert_working, last_value, pause, right_click
-from memory_cases import CASES
-from memory_labs import dynamic_guest, memory_record
-from realistic_inventory import realistic_inventory
-from round_trip import assert_runbook_matches_lab
-from small_cluster import small_vm
-from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import small_vm
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
+from tests.harness.inventories import collected_inventories
+from tests.harness.inventories.realistic_inventory import realistic_inventory
+from tests.harness.request_cases.memory_cases import CASES
+from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
+from tests.harness.window.live_dialogs import (
+    assert_in_view,
+    assert_moves,
+    assert_working,
+    last_value,
+    pause,
+    right_click,
+)
+from tests.harness.window.user_actions import (
+    cluster_of,
+    label_text,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_widget,
+)
 
 VM = VmId(0)
 

@@ -23,9 +23,9 @@ from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from lockstep import PATIENCE_SECONDS
-from storage_labs import busy_guest, storage_record
-from user_actions import label_text, main_button, press, reveal, trigger, visible_widget
+from tests.harness.engine.storage_labs import busy_guest, storage_record
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import label_text, main_button, press, reveal, trigger, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -39,17 +39,17 @@ from hvgui.lab.forecasts.preview import TaskTraffic
 from hvgui.requests.checks.migration_checks import alone_problems
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CloneVm
-from import_labs import EXPORT_FOLDER, NEW_ID, put_export, write_export
-from live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, pause, right_click
-from lockstep import PATIENCE_SECONDS, finish_deferred_work
-from long_form import short_or_long
-from mock_cluster import MockCluster
-from realistic_inventory import write_realistic_inventory
-from round_trip import assert_runbook_matches_lab
-from small_cluster import CLIENTS
-from snapshot_labs import snapshot_lab, take_snapshot
-from storage_labs import VOLUME2, busy_guest, storage_record
-from user_actions import label_text, press, run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import CLIENTS
+from tests.harness.engine.snapshot_labs import snapshot_lab, take_snapshot
+from tests.harness.engine.storage_labs import VOLUME2, busy_guest, storage_record
+from tests.harness.inventories.realistic_inventory import write_realistic_inventory
+from tests.harness.long_form import short_or_long
+from tests.harness.powershell.mock_cluster import MockCluster
+from tests.harness.request_cases.import_labs import EXPORT_FOLDER, NEW_ID, put_export, write_export
+from tests.harness.runbooks.round_trip import assert_runbook_matches_lab
+from tests.harness.window.live_dialogs import assert_in_view, assert_moves, assert_working, chart_of, pause, right_click
+from tests.harness.window.lockstep import PATIENCE_SECONDS, finish_deferred_work
+from tests.harness.window.user_actions import label_text, press, run_command, select_object, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 IMPORT = "Import with new ID..."

@@ -8,7 +8,6 @@ from PySide6.QtCore import QPoint
 from PySide6.QtGui import QContextMenuEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QMenu
 
-from drawn_text import drawn_text
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VmState, sid_of
@@ -23,10 +22,11 @@ from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
-from import_labs import NEW_ID
-from live_dialogs import pause
-from small_cluster import CLIENTS, small_record, small_vm
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import CLIENTS, small_record, small_vm
+from tests.harness.request_cases.import_labs import NEW_ID
+from tests.harness.window.drawn_text import drawn_text
+from tests.harness.window.live_dialogs import pause
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 _OFF = small_vm(state=VmState.OFF)
 ORIGINAL = replace(

@@ -25,9 +25,9 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.requests.migration.live_migration import LiveMigrate
-from memory_labs import dynamic_guest, memory_record
-from small_cluster import small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_vm
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
+from tests.harness.window.user_actions import (
     label_text,
     main_button,
     open_settings,

@@ -18,8 +18,8 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from newcomer import Newcomer
-from user_actions import cluster_of, main_button, run_command, select_object, visible_widget
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import cluster_of, main_button, run_command, select_object, visible_widget
 
 SAMPLE = "small-business"
 

@@ -21,8 +21,8 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.widgets.forms.lists import CheckList
 from hvgui.requests.vms.settings import SetCheckpointType
-from lockstep import finish_deferred_work
-from user_actions import (
+from tests.harness.window.lockstep import finish_deferred_work
+from tests.harness.window.user_actions import (
     cluster_of,
     main_button,
     open_settings,

@@ -6,12 +6,12 @@ from collections.abc import Callable
 
 from pytestqt.qtbot import QtBot
 
-from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
-from user_actions import (
+from tests.harness.clusters.first_lab import first_lab
+from tests.harness.window.user_actions import (
     answer_text,
     main_button,
     press,

@@ -11,8 +11,8 @@ from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.requests.vms.lifecycle import TurnOffVm
-from small_cluster import small_record, small_vm
-from user_actions import run_command, select_object, visible_question, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.user_actions import run_command, select_object, visible_question, visible_widget
 
 pytestmark = pytest.mark.thorough
 

@@ -36,9 +36,9 @@ from hvgui.requests.network.adapters import AddAdapter
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import RenameVm, SetNotes
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from memory_labs import dynamic_guest, memory_record
-from small_cluster import small_vm
-from user_actions import (
+from tests.harness.clusters.small_cluster import small_vm
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
+from tests.harness.window.user_actions import (
     answer_text,
     cluster_of,
     label_text,

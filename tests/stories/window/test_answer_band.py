@@ -8,12 +8,12 @@ from PySide6.QtCore import QCoreApplication, QEvent, QObject
 from PySide6.QtGui import QAccessible
 from PySide6.QtWidgets import QWidget
 
-from cut_text import cut_texts
-from drawn_text import drawn_text
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import vbox
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.drawn_text import drawn_text
 
 FIGURES = (Figure("2 s", "left"), Figure("1.1 GB/s", "speed"), Figure("1.4 GB", "to copy"))
 RUNNING = Brief("Copying changes, pass 3", Rating.IN_PROGRESS, outcome="Clients won't notice.", figures=FIGURES)

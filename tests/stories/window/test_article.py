@@ -44,10 +44,10 @@ from hvgui.requests.checks.start_checks import room_for
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.settings import RenameVm
-from long_form import IS_LONG
-from newcomer import CREEPING, Newcomer
-from screens import LAPTOP, use_screen
-from user_actions import run_command, select_object, trigger
+from tests.harness.long_form import IS_LONG
+from tests.harness.window.newcomer import CREEPING, Newcomer
+from tests.harness.window.screens import LAPTOP, use_screen
+from tests.harness.window.user_actions import run_command, select_object, trigger
 
 LAB = "Two-node test lab"
 NODE2 = NodeId(1)

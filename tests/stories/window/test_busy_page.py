@@ -9,7 +9,6 @@ from PySide6.QtCore import QPoint, QRect, Qt
 from PySide6.QtGui import QImage, QPainter
 from PySide6.QtWidgets import QDialog
 
-from cut_text import cut_texts
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.cards import painting
@@ -24,8 +23,9 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from newcomer import Newcomer
-from user_actions import label_text, run_command, select_object
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import label_text, run_command, select_object
 
 CLUSTER = Ref(Kind.CLUSTER)
 

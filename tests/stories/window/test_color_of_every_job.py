@@ -7,7 +7,6 @@ from itertools import groupby
 import pytest
 from msgspec.structs import replace
 
-from harmed_labs import CONDITIONS, DRAINED, SUBJECT, RealCourse, pool_lab, san_lab
 from hvgui.cluster.records.gaps import BadState, FactGaps, ReportedFault
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import LoadCurve
@@ -27,9 +26,10 @@ from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.lab.forecasts.balancing import request_for_move
 from hvgui.requests.core.problems import BLIND_SPOT, Severity
 from hvgui.requests.storage.extend_volume import ExtendVolume
-from long_form import IS_LONG
-from small_cluster import small_record, small_vm
-from user_actions import cluster_of, run_command, select_object, visible_widget
+from tests.harness.answers.harmed_labs import CONDITIONS, DRAINED, SUBJECT, RealCourse, pool_lab, san_lab
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.long_form import IS_LONG
+from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
 VM = vm_ref(SUBJECT)
 FIRST_NODE = node_ref(NodeId(0))

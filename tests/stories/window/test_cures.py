@@ -20,8 +20,8 @@ from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
-from small_cluster import small_record, small_vm
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 VM = VmId(0)
 MIGRATE = "vm.live-migrate-ask"

@@ -6,7 +6,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtGui import QDesktopServices
 
-from every_dialog import dialogs_of
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.fitting import with_roomy_volumes
 from hvgui.exchange.building.lab_plan import VmGroup
@@ -15,6 +14,7 @@ from hvgui.gui.features.new_lab.create_lab.proposals import FIRST_PLAN, TEST_LAB
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.graph_dialog import GraphDialog
+from tests.harness.window.every_dialog import dialogs_of
 
 _TYPICAL = replace(FIRST_PLAN, nodes=2, volumes=2, machines=(VmGroup("desktop", 1),))
 _PLANS = {"typical": _TYPICAL, "test lab": TEST_LAB_PLAN}

@@ -23,8 +23,8 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.widgets.error_cover import ErrorCover
 from hvgui.requests.storage.disks import AddDisks, NewDisk
-from user_actions import cluster_of, run_command, select_object, visible_widget
-from walked_labs import MadeUpLab
+from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
+from tests.harness.window.walked_labs import MadeUpLab
 
 Expectation = Callable[..., AbstractContextManager[object]]
 _VOLUME, _VM = Ref(Kind.VOLUME, 0), vm_ref(0)

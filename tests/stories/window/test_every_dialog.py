@@ -11,10 +11,6 @@ from PySide6.QtWidgets import QDialog, QFileDialog
 from pytestqt.qtbot import QtBot
 from shiboken6 import isValid
 
-from blank_room import blank_height
-from cut_text import cut_painted_texts, cut_texts
-from every_dialog import dialogs_of, missed_by_tab, wait_for_all_work
-from followed_window import FollowedWindow
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.settings.window import SettingsWindow
@@ -28,7 +24,11 @@ from hvgui.gui.style.screen_fit import ScrolledWindow
 from hvgui.gui.widgets.graph_dialog import GraphDialog
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.maintenance.planning import Planner, Stage
-from screens import LAPTOP, assert_on_screen, use_screen
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.window.blank_room import blank_height
+from tests.harness.window.cut_text import cut_painted_texts, cut_texts
+from tests.harness.window.every_dialog import dialogs_of, missed_by_tab, wait_for_all_work
+from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
 
 _KINDS = (GraphDialog, SettingsWindow, QuestionDialog)
 """A job, and whatever else has its layout, is a `GraphDialog`."""

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from cut_text import cut_texts
-from fonts import OTHER_FONTS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.object_tabs import PAGES
@@ -14,9 +12,11 @@ from hvgui.gui.model.objects import Kind, Ref, link_ref, ref_of, tree_key
 from hvgui.gui.model.tree import Inventory
 from hvgui.gui.style.theme import colors
 from hvgui.requests.nodes.failures import CrashNode
-from page_checks import out_of_reach, overflows, plain_tables, small_picture
-from screens import LAPTOP, assert_on_screen, use_screen
-from user_actions import cluster_of, select_object
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.fonts import OTHER_FONTS
+from tests.harness.window.page_checks import out_of_reach, overflows, plain_tables, small_picture
+from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
+from tests.harness.window.user_actions import cluster_of, select_object
 
 pytestmark = pytest.mark.thorough
 

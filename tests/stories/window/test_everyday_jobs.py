@@ -9,7 +9,6 @@ from PySide6.QtWidgets import QApplication, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 from shiboken6 import isValid
 
-from cut_text import cut_texts
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
@@ -17,7 +16,8 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.graph_dialog import GraphDialog
-from user_actions import cluster_of, run_command, select_object
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.user_actions import cluster_of, run_command, select_object
 
 
 class Day:

@@ -6,7 +6,6 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QLineEdit
 
-from card_actions import drag_over, drop_on
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -21,8 +20,9 @@ from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.shell.recent_labs import recent_labs
 from hvgui.gui.style.theme import Theme
 from hvgui.shipped import shipped_file
-from newcomer import Newcomer
-from user_actions import run_command, select_object, trigger
+from tests.harness.window.card_actions import drag_over, drop_on
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import run_command, select_object, trigger
 
 LAB = "Medium business"
 

@@ -8,7 +8,6 @@ import pytest
 from PySide6.QtWidgets import QApplication, QTabBar
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_texts
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import VolumeState
@@ -26,8 +25,9 @@ from hvgui.requests.balancing.load_balancing import SetAutoBalancer
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
-from lockstep import PATIENCE_SECONDS
-from user_actions import (
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import (
     cluster_of,
     label_text,
     main_button,

@@ -14,8 +14,8 @@ from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.shell.own_cluster_dialog import OwnClusterDialog
 from hvgui.gui.style.settings import recent_files
 from hvgui.requests.vms.lifecycle import PauseVm
-from newcomer import Newcomer
-from user_actions import run_command, select_object
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import run_command, select_object
 
 FIRST = ("welcome todays-business", "Medium business")
 TOUR = ("welcome article-lab", "Two-node test lab")

@@ -29,8 +29,8 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.style.settings import recent_files, remember_file
 from hvgui.lab.running.session import Session
-from lockstep import PATIENCE_SECONDS
-from user_actions import run_command, visible_widget
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.user_actions import run_command, visible_widget
 
 Start = Callable[[], Application]
 

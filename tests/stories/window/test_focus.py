@@ -15,7 +15,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.widgets.controls import discard, vbox
 from hvgui.gui.widgets.dialogs import SecondaryWindow
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 
 def _activate(qtbot, window):

@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 from PySide6.QtWidgets import QDialog
 
-from cut_text import cut_texts
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.objects import vm_ref
-from screens import LAPTOP, assert_on_screen, use_screen
-from user_actions import cluster_of, run_command, select_object, visible_widget
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
+from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
 pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("each_font")]
 

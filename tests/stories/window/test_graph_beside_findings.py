@@ -6,15 +6,15 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QApplication, QPushButton
 
-from barely_read import barely_read_record
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.widgets.graph_dialog import SIZE
-from page_checks import MIN_PICTURE_PIXELS, height_in_sight
-from screens import LAPTOP, assert_on_screen, use_screen
-from user_actions import cluster_of, run_command, select_object, visible_widget
+from tests.harness.inventories.barely_read import barely_read_record
+from tests.harness.window.page_checks import MIN_PICTURE_PIXELS, height_in_sight
+from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
+from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
 GRAPHS = {
     "vm.live-migrate-ask": lambda graphs: graphs,  # The passes and the graph below them are one picture.

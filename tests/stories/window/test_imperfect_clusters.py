@@ -10,9 +10,9 @@ from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.shell.application import Application
-from imperfect_inventories import write_readings
-from screens import LAPTOP_AT_150, assert_on_screen, use_screen
-from window_tour import Tour
+from tests.harness.inventories.imperfect_inventories import write_readings
+from tests.harness.window.screens import LAPTOP_AT_150, assert_on_screen, use_screen
+from tests.harness.window.window_tour import Tour
 
 
 @pytest.fixture(autouse=True)

@@ -31,8 +31,8 @@ from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from live_dialogs import assert_in_view, assert_moves, last_value, pause
-from user_actions import press
+from tests.harness.window.live_dialogs import assert_in_view, assert_moves, last_value, pause
+from tests.harness.window.user_actions import press
 
 SAMPLE = "small-business"
 

@@ -6,7 +6,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel
 
-from disk_cases import Grove
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.lab_picture import PictureMaker
@@ -24,9 +23,10 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.settings import RenameVm, SetNotes
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from migrate_dialog import open_migrate_dialog
-from realistic_inventory import vm_entry
-from user_actions import press, run_command, select_object, visible_widget
+from tests.harness.inventories.realistic_inventory import vm_entry
+from tests.harness.request_cases.disk_cases import Grove
+from tests.harness.window.migrate_dialog import open_migrate_dialog
+from tests.harness.window.user_actions import press, run_command, select_object, visible_widget
 
 
 def _spoil(content):

@@ -12,8 +12,6 @@ from PySide6.QtCore import QCoreApplication, QEvent, QPoint, QRect, Qt
 from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QMenu, QPushButton
 
-from collected_inventories import cluster_of
-from cut_text import cut_texts
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.records.vm_settings import CheckpointType
@@ -43,11 +41,13 @@ from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.settings import SetCheckpointType, takes_disks_alone
 from hvgui.requests.vms.snapshots import CancelSnapshot, DeleteSnapshot, TakeSnapshot
-from live_dialogs import assert_in_view, blue_buttons, chart_of
-from lockstep import PATIENCE_SECONDS
-from realistic_inventory import realistic_inventory
-from screens import LAPTOP, assert_on_screen, use_screen
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.realistic_inventory import realistic_inventory
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.live_dialogs import assert_in_view, blue_buttons, chart_of
+from tests.harness.window.lockstep import PATIENCE_SECONDS
+from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 
 def _crash_target(user, work):

@@ -6,7 +6,6 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QMenu
 
-from every_dialog import every_object
 from hvgui.cluster.values.marks import with_short_marks
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.details.object_tabs import PAGES
@@ -17,7 +16,8 @@ from hvgui.gui.tables.object_list import ObjectList
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.shipped import shipped_file
-from user_actions import cluster_of, label_text, select_object
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.user_actions import cluster_of, label_text, select_object
 
 pytestmark = pytest.mark.thorough
 ALL_LISTS = {kind.id for page in PAGES.values() for kind, _ in (*page.tables, *page.own_tables)}

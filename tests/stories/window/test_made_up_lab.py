@@ -11,8 +11,8 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from user_actions import run_command, select_object, visible_widget
-from walked_labs import MadeUpLab
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
+from tests.harness.window.walked_labs import MadeUpLab
 
 
 @pytest.mark.thorough

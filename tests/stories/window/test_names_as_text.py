@@ -19,8 +19,6 @@ from PySide6.QtWidgets import (
 from pytestqt.qtbot import QtBot
 from shiboken6 import isValid
 
-from cut_text import cut_texts
-from drawn_text import HARM, drawn_text, garbled_names, hints, with_markup_names
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import Lun, LunUse
@@ -37,8 +35,10 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from lockstep import finish_deferred_work
-from user_actions import cluster_of, select_object, trigger
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.drawn_text import HARM, drawn_text, garbled_names, hints, with_markup_names
+from tests.harness.window.lockstep import finish_deferred_work
+from tests.harness.window.user_actions import cluster_of, select_object, trigger
 
 _BRANCH = f"{HARM}branch"
 _LEFT_OUT = {

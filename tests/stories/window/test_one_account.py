@@ -17,7 +17,7 @@ from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.following.notifications import Notifier
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 RECORD = Lab.new(nodes=3, vms=12).world.cluster.record()
 

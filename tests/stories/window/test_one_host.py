@@ -8,9 +8,6 @@ from collections.abc import Callable, Iterable, Iterator
 import pytest
 from PySide6.QtWidgets import QAbstractButton, QComboBox, QDialog, QLineEdit, QWidget
 
-from every_dialog import open_dialogs
-from every_text import in_dialogs, in_menus, on_page, rows_of_tree
-from followed_window import FollowedWindow
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.capacity import CapacityQuestion
@@ -31,12 +28,15 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.own_cluster_dialog import ThisComputerDialog
 from hvgui.gui.shell.start_page import StartPage
-from lockstep import LockstepBot
-from newcomer import Newcomer
-from one_host import desktop, half_read, host_record, server
-from scripted_cluster import AsSteppedSource
-from scripted_host import scripted_host
-from two_worlds import Shown
+from tests.harness.inventories.one_host import desktop, half_read, host_record, server
+from tests.harness.inventories.two_worlds import Shown
+from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.scripted_cluster import AsSteppedSource
+from tests.harness.real_cluster.scripted_host import scripted_host
+from tests.harness.window.every_dialog import open_dialogs
+from tests.harness.window.every_text import in_dialogs, in_menus, on_page, rows_of_tree
+from tests.harness.window.lockstep import LockstepBot
+from tests.harness.window.newcomer import Newcomer
 
 pytestmark = [pytest.mark.thorough, pytest.mark.usefixtures("forecasts_in_this_process")]
 

@@ -12,8 +12,6 @@ from typing import NamedTuple
 
 import pytest
 
-from every_place import disagreements
-from harbor_mornings import MORNINGS, inventory_file
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.records.tasks import TaskKind
@@ -34,8 +32,10 @@ from hvgui.requests.checks import move_warnings
 from hvgui.requests.core.problems import warning
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.simulation.answers import what_if_row
-from migrate_dialog import bare_context, has_both_forecasts, open_migrate_dialog
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.answers.every_place import disagreements
+from tests.harness.inventories.harbor_mornings import MORNINGS, inventory_file
+from tests.harness.window.migrate_dialog import bare_context, has_both_forecasts, open_migrate_dialog
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
 

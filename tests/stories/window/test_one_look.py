@@ -9,8 +9,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtGui import QPixmap
 
-from barely_read import barely_read, barely_read_record
-from every_dialog import every_object
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -38,8 +36,10 @@ from hvgui.gui.style import icons
 from hvgui.gui.style.theme import colors
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.stored_files import table_for
-from pool_labs import pool_record
-from user_actions import select_object
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.user_actions import select_object
 
 pytestmark = pytest.mark.thorough
 _OBJECT_ICONS = {"server", "server-2", "filled-player-play", "stack-2", "device-sd-card", "network", "plug-connected"}

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from every_dialog import dialogs_of, wait_for_all_work
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import NANOSECONDS
@@ -17,8 +16,9 @@ from hvgui.gui.model.tree_text import cell_icon
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from small_cluster import small_record, small_vm
-from user_actions import select_object, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.every_dialog import dialogs_of, wait_for_all_work
+from tests.harness.window.user_actions import select_object, visible_widget
 
 
 def _skip(qtbot, app, seconds):

@@ -7,14 +7,14 @@ from msgspec.structs import replace
 from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QComboBox, QLabel
 
-from every_dialog import dialogs_of, wait_for_all_work
 from hvgui.cluster.records.vms import VmState
 from hvgui.gui.commands.command import HELP_MENU
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.shell.compare_window import CompareWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.every_dialog import dialogs_of, wait_for_all_work
 
 SELECTED = (vm_ref(2), vm_ref(3))
 

@@ -11,7 +11,6 @@ from PySide6.QtCore import Qt, QTimer
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from card_actions import drag_over, drop_on, outlines_of, point_of, tiles_of
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import Clients
 from hvgui.cluster.results.rating import Rating
@@ -32,8 +31,9 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from site_labs import NORTH, stored, two_sites
-from user_actions import cluster_of, reveal, run_command, send_job, visible_widget
+from tests.harness.engine.site_labs import NORTH, stored, two_sites
+from tests.harness.window.card_actions import drag_over, drop_on, outlines_of, point_of, tiles_of
+from tests.harness.window.user_actions import cluster_of, reveal, run_command, send_job, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -20,8 +20,8 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
 from hvgui.gui.shell.menus.palette_model import Entry
 from hvgui.requests.storage.pool import FailDrive
-from pool_labs import pool_record
-from user_actions import select_object
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.window.user_actions import select_object
 
 
 def _run_on_first_object(app: Application, entry: Entry) -> list[str]:

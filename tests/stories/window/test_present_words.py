@@ -13,11 +13,11 @@ from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.verdicts.vm_statements import unavailable_vms
 from hvgui.requests.vms.lifecycle import ResumeVm, ShutDownVm
-from live_dialogs import blue_buttons
-from newcomer import Newcomer
-from space_labs import cluster_with, guest_of
-from storage_labs import VOLUME1
-from user_actions import select_object
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1
+from tests.harness.window.live_dialogs import blue_buttons
+from tests.harness.window.newcomer import Newcomer
+from tests.harness.window.user_actions import select_object
 
 
 @pytest.fixture

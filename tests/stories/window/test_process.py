@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from lockstep import PATIENCE_SECONDS
+from tests.harness.window.lockstep import PATIENCE_SECONDS
 
 SAYS_THAT_IT_IS_OPEN = "QTimer.singleShot(1500, lambda: print('open', flush=True))"
 ENDS_WHILE_IT_PAINTS = """

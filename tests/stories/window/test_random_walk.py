@@ -18,8 +18,8 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.shell.application import Application
 from hvgui.gui.tables.record_table import RecordTable
-from walked_labs import LABS
-from window_walk import Walk, last_actions
+from tests.harness.window.walked_labs import LABS
+from tests.harness.window.window_walk import Walk, last_actions
 
 Expectation = Callable[..., AbstractContextManager[object]]
 _ACTIONS = 60
@@ -27,7 +27,8 @@ _BENCH = Path(__file__).resolve().parents[2] / "bench"
 _FREEZING_WALK = """
 import itertools, pathlib, sys
 sys.path.insert(0, sys.argv[1])
-import random_walk, freeze_watch
+import random_walk
+from tests.harness.window import freeze_watch
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
 
 def loop_outside_python(_tree, _cluster, vm):

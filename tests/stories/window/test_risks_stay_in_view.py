@@ -10,7 +10,6 @@ import pytest
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QLabel
 
-from harbor_mornings import inventory_file
 from hvgui import Lab
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief, Remark, extended
@@ -27,8 +26,9 @@ from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.requests.balancing.host_rating import MIN_STARS, rate_targets
 from hvgui.requests.migration.live_migration import LiveMigrate
-from migrate_dialog import has_both_forecasts, open_migrate_dialog
-from user_actions import label_text, run_command, select_object, visible_widget
+from tests.harness.inventories.harbor_mornings import inventory_file
+from tests.harness.window.migrate_dialog import has_both_forecasts, open_migrate_dialog
+from tests.harness.window.user_actions import label_text, run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
 

@@ -17,9 +17,16 @@ from hvgui.gui.style.screen_fit import ScreenFit, ScrolledWindow, shrink_to_scre
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
 from hvgui.gui.widgets.file_dialogs import ask_file
-from screens import LAPTOP, LAPTOP_AT_150, PROJECTOR, PROJECTOR_AT_150, assert_on_screen, use_screen
-from small_cluster import small_record, small_vm
-from user_actions import run_command, select_object, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.screens import (
+    LAPTOP,
+    LAPTOP_AT_150,
+    PROJECTOR,
+    PROJECTOR_AT_150,
+    assert_on_screen,
+    use_screen,
+)
+from tests.harness.window.user_actions import run_command, select_object, visible_widget
 
 
 @pytest.mark.quick_cases("1366")

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 from PySide6.QtWidgets import QTabWidget
 
-from every_dialog import every_object
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.tables.table_view import TableView
-from user_actions import cluster_of, select_object
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.user_actions import cluster_of, select_object
 
 
 @pytest.mark.thorough

@@ -10,8 +10,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QAbstractButton, QScrollArea
 from pytestqt.qtbot import QtBot
 
-from cut_text import cut_texts
-from engine_world import guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.vm_settings import Clients, MoveType
@@ -43,8 +41,10 @@ from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.verdicts.vm_statements import unavailable_vms
 from hvgui.requests.vms.lifecycle import ShutDownVm
-from site_labs import NORTH, stored, two_sites
-from user_actions import cluster_of, label_text, run_command, select_object, send_job
+from tests.harness.engine.engine_world import guest, lab_record
+from tests.harness.engine.site_labs import NORTH, stored, two_sites
+from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.user_actions import cluster_of, label_text, run_command, select_object, send_job
 
 CLUSTER = Ref(Kind.CLUSTER)
 Furnish = Callable[[ClusterRecord], Application]

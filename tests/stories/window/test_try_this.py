@@ -14,7 +14,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.widgets.step_list import StepList, StepState
 from hvgui.shipped import shipped_file
-from newcomer import Newcomer
+from tests.harness.window.newcomer import Newcomer
 
 pytestmark = pytest.mark.thorough
 

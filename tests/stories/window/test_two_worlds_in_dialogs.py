@@ -15,7 +15,6 @@ from PySide6.QtGui import QDesktopServices
 from PySide6.QtWidgets import QApplication, QDialog, QFileDialog, QLabel
 from shiboken6 import isValid
 
-from every_dialog import dialogs_of, wait_for_all_work
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import SanId
 from hvgui.gui.commands.command import Command
@@ -26,10 +25,8 @@ from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.corrections import EnterCopyTime
-from lockstep import LockstepBot
-from read_in_full import vm_in
-from shown_things import shown_in, window_on
-from two_worlds import (
+from tests.harness.inventories.read_in_full import vm_in
+from tests.harness.inventories.two_worlds import (
     ENTERED_SPEED,
     IN_EVERY_IMPORT,
     Json,
@@ -43,6 +40,9 @@ from two_worlds import (
     unread_pool,
     unread_vm_sizes,
 )
+from tests.harness.window.every_dialog import dialogs_of, wait_for_all_work
+from tests.harness.window.lockstep import LockstepBot
+from tests.harness.window.shown_things import shown_in, window_on
 
 _SHARES = 4
 _EXPECTED_DIALOGS = {

@@ -10,7 +10,6 @@ from unittest import mock
 import pytest
 from PySide6.QtWidgets import QAbstractButton, QApplication, QTabWidget, QWidget
 
-from every_dialog import every_object
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.model import objects
@@ -20,9 +19,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
-from lockstep import LockstepBot
-from shown_things import shown_in, window_on
-from two_worlds import (
+from tests.harness.inventories.two_worlds import (
     ENTERED_SPEED,
     PARTIAL_INVENTORIES,
     SWEPT_INVENTORIES,
@@ -33,7 +30,10 @@ from two_worlds import (
     under_note,
     unmarked_differences,
 )
-from user_actions import cluster_of, select_object
+from tests.harness.window.every_dialog import every_object
+from tests.harness.window.lockstep import LockstepBot
+from tests.harness.window.shown_things import shown_in, window_on
+from tests.harness.window.user_actions import cluster_of, select_object
 
 _PARTLY_READ = ("WEB", "ELM", "Spare")
 _FIVE_MINUTES_NS = 300 * 10**9

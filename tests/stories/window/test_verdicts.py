@@ -14,9 +14,9 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from live_dialogs import right_click
-from small_cluster import small_record, small_vm
-from user_actions import cluster_of, label_text, visible_widget
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.live_dialogs import right_click
+from tests.harness.window.user_actions import cluster_of, label_text, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 

@@ -6,7 +6,7 @@ import pytest
 from PySide6.QtWidgets import QLabel, QVBoxLayout, QWidget
 from pytestqt.exceptions import TimeoutError as WaitedInVainError
 
-import patience
+from tests.harness.window import patience
 
 
 @pytest.fixture(autouse=True)

@@ -22,7 +22,6 @@ from PySide6.QtWidgets import (
 )
 from pytestqt.qtbot import QtBot
 
-from failure_dialog import simulate_failure
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -35,8 +34,9 @@ from hvgui.gui.style.settings import recent_files
 from hvgui.gui.style.theme import CONTRAST, DARK, LIGHT
 from hvgui.gui.tables.tree_model import vms_as_mime
 from hvgui.gui.widgets.question import QuestionDialog
-from lockstep import PATIENCE_SECONDS, finish_deferred_work
-from user_actions import main_button, reveal, trigger, visible_widget
+from tests.harness.window.failure_dialog import simulate_failure
+from tests.harness.window.lockstep import PATIENCE_SECONDS, finish_deferred_work
+from tests.harness.window.user_actions import main_button, reveal, trigger, visible_widget
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

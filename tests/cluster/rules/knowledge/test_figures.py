@@ -6,7 +6,6 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from collected_inventories import cluster_of
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VmState
@@ -15,7 +14,8 @@ from hvgui.cluster.rules.knowledge.figures import MEMORY_IN_USE, rests_on_stand_
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, place_size, room_limit
 from hvgui.cluster.values.units import GIB
-from two_worlds import (
+from tests.harness.inventories.collected_inventories import cluster_of
+from tests.harness.inventories.two_worlds import (
     OTHER_STAND_INS,
     Shown,
     sentences,

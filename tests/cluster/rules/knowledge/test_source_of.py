@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from barely_read import barely_read_record
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Check, FactGap, GapCause, OptionalSetting, RecordFact, Topic
@@ -24,8 +23,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.real_cluster.following.stable_ids import StableIds
-from read_in_full import VOLUME, Json, disk_entry, full_inventory, imported, vm_in
-from two_worlds import PARTIAL_INVENTORIES
+from tests.harness.inventories.barely_read import barely_read_record
+from tests.harness.inventories.read_in_full import VOLUME, Json, disk_entry, full_inventory, imported, vm_in
+from tests.harness.inventories.two_worlds import PARTIAL_INVENTORIES
 
 LABS = Path(__file__).parents[3] / "data" / "labs"
 INVENTORIES = LABS.with_name("inventories")

@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from changed_clusters import change, change_drives, change_nodes, change_pool_volume, cluster_of, spread, with_repairs
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally
@@ -17,7 +16,16 @@ from hvgui.cluster.rules.storage import pool_health as rules
 from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.rules.storage.pool_health import Loss, PoolOutage, RepairProgress
 from hvgui.cluster.values.units import NANOSECONDS
-from pool_labs import pool_record
+from tests.harness.clusters.changed_clusters import (
+    change,
+    change_drives,
+    change_nodes,
+    change_pool_volume,
+    cluster_of,
+    spread,
+    with_repairs,
+)
+from tests.harness.engine.pool_labs import pool_record
 
 A, B, C, D, E, F = range(6)
 TWO_WAY, NESTED, FOUR_COPIES = Resiliency.TWO_WAY, Resiliency.NESTED_MIRROR, Resiliency.FOUR_COPIES

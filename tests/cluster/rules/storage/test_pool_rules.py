@@ -29,7 +29,7 @@ from hvgui.cluster.rules.storage.pool_health import (
 )
 from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.units import TIB
-from pool_labs import pool_record
+from tests.harness.engine.pool_labs import pool_record
 
 A, B, C, D = map(NodeId, range(4))
 FIRST = LunId(0)

@@ -40,7 +40,7 @@ from hvgui.cluster.rules.storage.storage_access import (
 )
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, TIB
-from small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
 
 ONE, TWO, THREE = NodeId(0), NodeId(1), NodeId(2)
 SAN, VOLUME = SanId(0), VolumeId(0)

@@ -7,7 +7,6 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import STATE_BYTES
 from hvgui.cluster.records import storage
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VirtualDisk
@@ -28,9 +27,19 @@ from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, StartVm, Tur
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.merging import next_merging, why_pending
 from hvgui.requests.vms.snapshots import CancelSnapshot, DeleteSnapshot, MergeSnapshots, RenameSnapshot, TakeSnapshot
-from memory_labs import MemoryLab
-from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, limit_free_space, machine, snapshot_lab, take_snapshot
-from storage_labs import VOLUME1, busy_guest
+from tests.harness.engine.engine_world import STATE_BYTES
+from tests.harness.engine.memory_labs import MemoryLab
+from tests.harness.engine.snapshot_labs import (
+    R2,
+    TODAY,
+    VM,
+    every_byte_is_counted,
+    limit_free_space,
+    machine,
+    snapshot_lab,
+    take_snapshot,
+)
+from tests.harness.engine.storage_labs import VOLUME1, busy_guest
 
 
 def merging_lab(profile: Profile = R2, growth: float = 20e6, iops: float = 0.0) -> MemoryLab:

@@ -24,8 +24,17 @@ from hvgui.requests.storage.shared_volumes import RemoveSharedVolume
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.snapshots import ApplySnapshot, CancelSnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
-from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, limit_free_space, machine, snapshot_lab, take_snapshot
-from storage_labs import OWN, SPARE, VOLUME1, VOLUME2, busy_guest
+from tests.harness.engine.snapshot_labs import (
+    R2,
+    TODAY,
+    VM,
+    every_byte_is_counted,
+    limit_free_space,
+    machine,
+    snapshot_lab,
+    take_snapshot,
+)
+from tests.harness.engine.storage_labs import OWN, SPARE, VOLUME1, VOLUME2, busy_guest
 
 
 def test_applying_restores_every_changeable_setting() -> None:

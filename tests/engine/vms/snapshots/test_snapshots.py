@@ -12,7 +12,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import STATE_BYTES
 from hvgui.cluster.records.snapshots import by_id, mergeable, shown, shown_parent
 from hvgui.cluster.records.storage import DiskKind, PartitionStyle, VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskState
@@ -30,9 +29,18 @@ from hvgui.requests.storage.guest_disks import InitialiseDisk
 from hvgui.requests.storage.sans import FailSan, RestoreSan
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
-from memory_labs import MemoryLab
-from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, machine, snapshot_lab, take_snapshot
-from storage_labs import OWN, SCSI, VOLUME1, busy_guest, storage_record
+from tests.harness.engine.engine_world import STATE_BYTES
+from tests.harness.engine.memory_labs import MemoryLab
+from tests.harness.engine.snapshot_labs import (
+    R2,
+    TODAY,
+    VM,
+    every_byte_is_counted,
+    machine,
+    snapshot_lab,
+    take_snapshot,
+)
+from tests.harness.engine.storage_labs import OWN, SCSI, VOLUME1, busy_guest, storage_record
 
 
 def test_snapshot_of_a_stopped_vm_is_immediate() -> None:

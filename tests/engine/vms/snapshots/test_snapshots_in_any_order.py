@@ -9,7 +9,6 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 from msgspec.structs import replace
 
-from engine_world import Lab
 from hvgui.cluster.records.snapshots import by_id, children, shown
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes, memory_file_lun, memory_file_volume
@@ -37,9 +36,10 @@ from hvgui.requests.vms.snapshots import (
     RevertVm,
     TakeSnapshot,
 )
-from long_form import short_or_long
-from snapshot_labs import R2, TODAY, every_parent_is_there, held_bytes
-from storage_labs import LUN1, OWN, SAN, VOLUME1, busy_guest, storage_record
+from tests.harness.engine.engine_world import Lab
+from tests.harness.engine.snapshot_labs import R2, TODAY, every_parent_is_there, held_bytes
+from tests.harness.engine.storage_labs import LUN1, OWN, SAN, VOLUME1, busy_guest, storage_record
+from tests.harness.long_form import short_or_long
 
 VMS = st.sampled_from([VmId(0), VmId(0), VmId(1), VmId(2)])
 NODES = st.integers(0, 2).map(NodeId)

@@ -20,7 +20,7 @@ from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.balancing.overload import RAISED, guests_of, max_share, raised
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 NODE = NodeId(0)
 

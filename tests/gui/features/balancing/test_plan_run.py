@@ -18,7 +18,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance
 from hvgui.lab.running.session import Session
-from random_clusters import SEEDS, random_cluster
+from tests.harness.clusters.random_clusters import SEEDS, random_cluster
 
 _MAX_STEPS = 5_000
 PATIENT = settings(max_examples=6, deadline=None, suppress_health_check=list(HealthCheck))

@@ -17,7 +17,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.balancing.balance.expected_cluster import ExpectedCluster
 from hvgui.gui.features.balancing.balance.plan_texts import nothing_to_move, plan_brief
 from hvgui.gui.model.bridge import Bridge
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 WHY = "the target node doesn't have enough memory at that time"
 

@@ -44,8 +44,8 @@ from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.settings.cluster_pages.balancing_page import settings_forecast
 from hvgui.gui.style.theme import Theme
-from mock_session import MockSession
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.mock_session import MockSession
 
 MANUAL = LoadWatch(WatchMode.MANUAL)
 PROCESSORS = WatchedResource.PROCESSORS

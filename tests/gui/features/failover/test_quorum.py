@@ -32,7 +32,7 @@ from hvgui.gui.model.votes import count_votes, survivals, vote_of
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
-from small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
 
 
 def _cluster(record: ClusterRecord, **settings: object) -> Cluster:

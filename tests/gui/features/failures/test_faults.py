@@ -15,8 +15,8 @@ from hvgui.gui.features.failures.commands import FAULT_PAGES
 from hvgui.gui.features.failures.repairs import repairs_for
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, link_ref, node_ref, place_ref, vm_ref
 from hvgui.requests.failover.repairs import repair_of
-from pool_labs import pool_record
-from site_labs import SOUTH, stored, two_sites
+from tests.harness.engine.pool_labs import pool_record
+from tests.harness.engine.site_labs import SOUTH, stored, two_sites
 
 SITES = two_sites(stored(0, 2, SOUTH))
 NORTH = place_ref(FaultDomain("North"))

@@ -24,7 +24,7 @@ from hvgui.gui.features.health.validation_answer import outdated_brief, validati
 from hvgui.gui.features.health.votes_answer import votes_brief
 from hvgui.gui.model.votes import count_votes
 from hvgui.requests.health.report import HealthCard, HealthReport
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 _CLEAN = HealthReport("TEST", 0, (), (), is_complete=True)
 

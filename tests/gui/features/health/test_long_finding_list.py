@@ -15,7 +15,7 @@ from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.features.health.finding_list import FixFirstPanel
 from hvgui.lab.health.check import first_look
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthReport
-from small_cluster import small_record
+from tests.harness.clusters.small_cluster import small_record
 
 
 def of_vm(kind: str, number: int) -> HealthFinding:

@@ -27,7 +27,7 @@ from hvgui.lab.what_if.analysis import cases_of, run_study
 from hvgui.lab.what_if.failure_preview import preview_failure
 from hvgui.requests.failover.fault_domains import FailPlace
 from hvgui.requests.failover_rules.reason_text import reason_clause
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 N1, N2, N3 = (NodeId(number) for number in range(3))
 DRAIN, LOAD = WhatIfCase(WhatIfKind.DRAIN, (N1,)), WhatIfCase(WhatIfKind.LOAD, load_factor=1.25)

@@ -11,7 +11,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 LOST = Event(1, 65 * 10**9, Level.ERROR, "vm-lost", "SQL01 was lost with HV01", vm=VmId(2), node=NodeId(0))
 NEWER = Event(2, 70 * 10**9, Level.INFORMATION, "a-code-of-tomorrow", "Something new")

@@ -36,7 +36,7 @@ from hvgui.gui.style.translate import use_terms_of
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.lab.messages.frames import JobEnds
 from hvgui.requests.catalogue import REQUEST_TYPES
-from mock_session import MockSession
+from tests.harness.window.mock_session import MockSession
 
 
 def _task(number: int, phase: Phase = Phase.COPYING) -> Task:

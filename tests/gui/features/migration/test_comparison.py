@@ -39,8 +39,15 @@ from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.lab.messages.frames import Frame, Pace, Span
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
-from migrate_dialog import bare_context
-from scripted_session import Script, ScriptedSession, forecast_of, live_task, play, streaming_record
+from tests.harness.window.migrate_dialog import bare_context
+from tests.harness.window.scripted_session import (
+    Script,
+    ScriptedSession,
+    forecast_of,
+    live_task,
+    play,
+    streaming_record,
+)
 
 QUICK = msgspec.structs.replace(
     live_task(),

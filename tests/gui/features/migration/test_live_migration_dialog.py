@@ -38,10 +38,17 @@ from hvgui.requests.balancing.host_rating import Target, best_first
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
-from migrate_dialog import open_migrate_dialog
-from scripted_session import Script, ScriptedSession, forecast_of, live_task, play, streaming_record
-from small_cluster import MIGRATION, small_record, small_vm
-from user_actions import label_text
+from tests.harness.clusters.small_cluster import MIGRATION, small_record, small_vm
+from tests.harness.window.migrate_dialog import open_migrate_dialog
+from tests.harness.window.scripted_session import (
+    Script,
+    ScriptedSession,
+    forecast_of,
+    live_task,
+    play,
+    streaming_record,
+)
+from tests.harness.window.user_actions import label_text
 
 LIVE = TaskKind.LIVE_MIGRATION
 

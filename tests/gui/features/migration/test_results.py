@@ -19,7 +19,7 @@ from hvgui.gui.features.migration.migrate.sentences import several_after, verdic
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.lab.messages.frames import Span
 from hvgui.requests.core.problems import warning
-from scripted_session import Script, forecast_of, live_task, streaming_record
+from tests.harness.window.scripted_session import Script, forecast_of, live_task, streaming_record
 
 LIVE, QUICK = TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION
 

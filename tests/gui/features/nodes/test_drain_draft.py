@@ -8,8 +8,6 @@ from typing import Any
 
 import pytest
 
-from barely_read import barely_read, barely_read_record
-from endangered_requests import AILMENTS
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
@@ -20,6 +18,8 @@ from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from tests.harness.inventories.barely_read import barely_read, barely_read_record
+from tests.harness.request_cases.endangered_requests import AILMENTS
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
 from hvgui.gui.features.nodes.maintenance import answer
 from hvgui.lab.maintenance.planning import plan_maintenance
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 
 
 @pytest.fixture(scope="module")

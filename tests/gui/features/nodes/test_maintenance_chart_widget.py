@@ -11,7 +11,7 @@ from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS
 from hvgui.gui.features.nodes.maintenance.chart import MaintenanceChart
 from hvgui.gui.style.theme import colors
-from made_up_night import START_NS, first_run_only, made_up_night, stopped_at
+from tests.harness.answers.made_up_night import START_NS, first_run_only, made_up_night, stopped_at
 
 
 @pytest.fixture

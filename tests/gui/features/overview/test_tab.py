@@ -9,7 +9,6 @@ from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QMenu
 from pytestqt.qtbot import QtBot
 
-from card_actions import point_of, tiles_of
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
@@ -28,8 +27,9 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
-from scripted_session import live_task, sample
-from small_cluster import small_record, small_vm
+from tests.harness.clusters.small_cluster import small_record, small_vm
+from tests.harness.window.card_actions import point_of, tiles_of
+from tests.harness.window.scripted_session import live_task, sample
 
 
 @pytest.fixture

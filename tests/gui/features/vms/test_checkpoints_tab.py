@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
-from broken_chains import BROKEN_CHAINS, inventory_with
-from collected_inventories import cluster_of
 from hvgui.gui.features.vms.checkpoints.chain_picture import chain_of_applying, chain_of_deleting, present_chain
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
 from hvgui.gui.features.vms.checkpoints.tree import ID_ROLE, SnapshotTree
+from tests.harness.inventories.broken_chains import BROKEN_CHAINS, inventory_with
+from tests.harness.inventories.collected_inventories import cluster_of
 
 
 def parents_of_rows(row: QTreeWidgetItem, number: int = 0) -> dict[int, int]:

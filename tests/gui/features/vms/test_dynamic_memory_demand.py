@@ -9,8 +9,8 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.squeeze import plan_squeeze
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from memory_labs import assigned_mib, dynamic_guest, memory_lab, now_seconds
-from small_cluster import small_vm
+from tests.harness.clusters.small_cluster import small_vm
+from tests.harness.engine.memory_labs import assigned_mib, dynamic_guest, memory_lab, now_seconds
 
 VM = VmId(0)
 

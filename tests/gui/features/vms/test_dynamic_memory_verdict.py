@@ -6,7 +6,6 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 
-from collected_inventories import cluster_of, sound_inventory
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.results.assessment import Assessment
@@ -16,8 +15,9 @@ from hvgui.gui.features.vms.memory.outlook import MemoryPath
 from hvgui.gui.features.vms.memory.verdict import MemoryJudge, doubt_on
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from less_knowledge import OMISSIONS
-from memory_labs import dynamic_guest, memory_record
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
+from tests.harness.inventories.collected_inventories import cluster_of, sound_inventory
+from tests.harness.inventories.less_knowledge import OMISSIONS
 
 
 @pytest.mark.parametrize(

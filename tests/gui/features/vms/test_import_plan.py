@@ -7,7 +7,6 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from engine_world import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
@@ -23,9 +22,10 @@ from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlan, CopyPla
 from hvgui.gui.widgets.host_rating import target_row
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.core.problems import is_unknown
-from space_labs import cluster_with, guest_of
-from storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
-from withheld_facts import cluster_of, sound_inventory, with_failed_query
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.engine_world import Lab
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory, with_failed_query
 
 VM = VmId(0)
 

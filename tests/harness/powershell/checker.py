@@ -16,7 +16,7 @@ import tree_sitter_powershell
 
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.requests.core.cmdlet_modules import qualified
-from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, ParameterSet, sets_of
+from tests.harness.powershell.releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, ParameterSet, sets_of
 
 _LANGUAGE = tree_sitter.Language(tree_sitter_powershell.language())
 _DOUBLED = re.compile("(['\u2018\u2019\u201a\u201b])['\u2018\u2019\u201a\u201b]")
@@ -192,7 +192,7 @@ def _bind(given: _Call, profile: str, text: str) -> None:
     if sets is None:
         raise InvalidScriptError(
             f"{profile} has no {given.name}: {text}\nWrite a comment that describes the manual step there (see "
-            "hvgui/requests/core/powershell.py), or add the cmdlet to tests/harness/powershell/powershell_releases.py."
+            "hvgui/requests/core/powershell.py), or add the cmdlet to tests/harness/powershell/releases.py."
         )
     fits = [(one, bound) for one in sets if (bound := _bound(given, one)) is not None]
     if len(fits) > 1:

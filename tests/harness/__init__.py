@@ -1,0 +1,1 @@
+"""What tests share: builders, mocks and drivers, by subject. Import them as `tests.harness.<subject>.<module>`."""

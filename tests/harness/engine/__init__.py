@@ -1,0 +1,1 @@
+"""Builders and drivers of running simulations. Begin with `engine_world.py`."""

@@ -1,0 +1,1 @@
+"""Builders of inventories: sound, sick and half read."""

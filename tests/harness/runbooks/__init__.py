@@ -1,0 +1,1 @@
+"""Cases and drivers for runbooks, which run against the mock cluster."""
