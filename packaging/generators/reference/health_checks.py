@@ -34,6 +34,6 @@ def health_checks() -> str:
             if check.doubt:
                 questions += " (unknown)"
             actions = ", ".join(dict.fromkeys(_ACTION_WORDS[action] for action in check.endangers))
-            rows.append((check.condition, questions, actions, check.remark))
+            rows.append((check.title, questions, actions, check.remark))
         sections.append(f"## {subject}\n\n{markdown_table(('Condition', 'Affects', 'Warns before', 'Notes'), rows)}")
     return "\n".join(sections)

@@ -9,7 +9,7 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MoveType
-from tests.harness.inventories.dormant_conditions import sound
+from tests.harness.inventories.dormant_faults import sound
 from tests.harness.inventories.read_in_full import imported
 
 STOPPING = {0: MoveType.TURN_OFF, 2: MoveType.SHUT_DOWN, 3: MoveType.FORCED_SHUTDOWN}

@@ -410,7 +410,7 @@ def test_values_of_recent_releases_are_collected(tmp_path: Path) -> None:
 @pytest.mark.thorough
 @needs_powershell
 @pytest.mark.release
-def test_dormant_conditions_of_a_node_are_collected(tmp_path: Path) -> None:
+def test_dormant_faults_of_a_node_are_collected(tmp_path: Path) -> None:
     path = tmp_path / "neglected.json"
     command = f". '{MOCKS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}' -SampleSeconds 0"
     # Windows can't build the texts of its events either, which must not cost a log.

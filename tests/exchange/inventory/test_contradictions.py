@@ -23,7 +23,7 @@ from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from tests.harness.inventories.collected_inventories import Json
 from tests.harness.inventories.contradictions import DOUBTS, FAULTS, HARMLESS, complete
-from tests.harness.inventories.dormant_conditions import Change, both, setting
+from tests.harness.inventories.dormant_faults import Change, both, setting
 
 
 def read(change: Change, *, has_pool: bool = False) -> ImportedInventory:

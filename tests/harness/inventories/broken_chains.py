@@ -6,7 +6,7 @@ import copy
 from collections.abc import Callable
 
 from tests.harness.inventories.collected_inventories import Json
-from tests.harness.inventories.dormant_conditions import sound
+from tests.harness.inventories.dormant_faults import sound
 
 _STRANGER = "0badc0de-0000-4000-8000-000000000000"
 

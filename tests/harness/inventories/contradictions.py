@@ -6,7 +6,7 @@ import copy
 
 from hvgui.cluster.records.gaps import Topic
 from tests.harness.inventories.collected_inventories import GIB, Json
-from tests.harness.inventories.dormant_conditions import OTHER_TRANSPORT, Change, both, same_disk, setting, sound
+from tests.harness.inventories.dormant_faults import OTHER_TRANSPORT, Change, both, same_disk, setting, sound
 
 
 def complete(*, has_pool: bool = False) -> Json:

@@ -26,7 +26,7 @@ from hvgui.requests.findings.join import endangering
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.inventories.collected_inventories import Json
 from tests.harness.inventories.contradictions import DOUBTS, complete
-from tests.harness.inventories.dormant_conditions import (
+from tests.harness.inventories.dormant_faults import (
     CRITICAL,
     KESSEL,
     NO_ADAPTER,

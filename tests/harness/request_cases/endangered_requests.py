@@ -41,7 +41,7 @@ from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.settings import SetDvdDrive, SetNotes
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, MergeSnapshots, RevertVm, TakeSnapshot
 from tests.harness.inventories.collected_inventories import GIB, Json
-from tests.harness.inventories.dormant_conditions import (
+from tests.harness.inventories.dormant_faults import (
     CRITICAL,
     NO_ADAPTER,
     NOTES,

@@ -166,7 +166,7 @@ def told(cluster: Cluster, usual_keys: set[str]) -> str:
 BROKER = section("groups", {"Name": "Broker", "GroupType": "VMReplicaBroker", "State": "Offline"})
 NO_VSS = [{"Name": "VSS", "Enabled": False}]
 UNLISTED = "warning: ERP runs on checkpoint files that Hyper-V doesn't list"
-CONDITIONS: dict[str, list[Change]] = {
+CHANGES_BY_FINDING: dict[str, list[Change]] = {
     "critical: ERP's replica is 3 days old": [
         erp(ReplicationState="Suspended", ReplicationHealth="Warning"),
         replication(LastReplicationTime=ago(days=3, hours=20)),
@@ -225,9 +225,9 @@ HARMLESS: dict[str, list[Change]] = {
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("expected", CONDITIONS)
+@pytest.mark.parametrize("expected", CHANGES_BY_FINDING)
 def test_condition_is_one_finding(expected: str, folder: Path, usual_keys: set[str]) -> None:
-    assert told(cluster_of(changed(*CONDITIONS[expected]), folder), usual_keys) == expected
+    assert told(cluster_of(changed(*CHANGES_BY_FINDING[expected]), folder), usual_keys) == expected
 
 
 @pytest.mark.quick_cases("one missed cycle")

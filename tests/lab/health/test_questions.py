@@ -23,7 +23,7 @@ from hvgui.lab.validation.causes import KEYS_OF_CAUSES
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.health.report import HealthFinding, HealthFix
 from tests.harness.inventories.collected_inventories import Json, cluster_of
-from tests.harness.inventories.dormant_conditions import OF_POOL, setting
+from tests.harness.inventories.dormant_faults import OF_POOL, setting
 from tests.harness.inventories.fault_product import BAD_VALUES, OBSTACLES, Case, imported, spoiled
 
 
@@ -59,7 +59,7 @@ def test_verdict_and_findings_agree(names: list[str]) -> None:
         # A role that is locked from moving only puts drains in doubt.
         checks = [check_of(finding.key) for finding in findings if set(finding.questions) - {Question.DRAIN}]
         if evidence.node_failure.value == "yes":
-            wrong += [f"{name}: yes beside {check.condition}" for check in checks if check and check.doubt]
+            wrong += [f"{name}: yes beside {check.title}" for check in checks if check and check.doubt]
         elif questions.isdisjoint({Question.FAILOVER, Question.QUORUM, Question.STORAGE}):
             wrong.append(f"{name}: no finding explains the verdict")
     assert wrong == []

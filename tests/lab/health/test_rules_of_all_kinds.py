@@ -24,7 +24,7 @@ from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.requests.findings.faults import findings_on
 from hvgui.requests.health.report import HealthFinding, HealthObject
 from tests.harness.inventories.collected_inventories import GIB, Json
-from tests.harness.inventories.dormant_conditions import CRITICAL, NO_ADAPTER, NOTES, OF_POOL, WARNINGS, Change, setting
+from tests.harness.inventories.dormant_faults import CRITICAL, NO_ADAPTER, NOTES, OF_POOL, WARNINGS, Change, setting
 from tests.harness.inventories.fault_product import BAD_VALUES, Case, imported, spoiled, with_both
 
 

@@ -14,7 +14,7 @@ from hvgui.cluster.records.past_readings import Readings
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from tests.harness.inventories.collected_inventories import GIB, Json
-from tests.harness.inventories.dormant_conditions import KESSEL, setting, sound
+from tests.harness.inventories.dormant_faults import KESSEL, setting, sound
 from tests.harness.inventories.fault_product import imported
 
 FEW_VMS = 28

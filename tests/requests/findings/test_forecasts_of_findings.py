@@ -27,7 +27,7 @@ from hvgui.requests.nodes.shutdown import ShutDownNode
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from tests.harness.inventories.dormant_conditions import setting
+from tests.harness.inventories.dormant_faults import setting
 from tests.harness.inventories.fault_product import imported, spoiled
 from tests.harness.request_cases.endangered_requests import AILMENTS
 

@@ -30,7 +30,7 @@ from hvgui.requests.nodes.membership import EvictNode
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import SaveVm
-from tests.harness.inventories.dormant_conditions import setting
+from tests.harness.inventories.dormant_faults import setting
 from tests.harness.inventories.fault_product import imported, spoiled
 from tests.harness.request_cases.endangered_requests import ACTIONS, AILMENTS, VM_SETTINGS, WITHOUT_EFFECTS, requests_in
 from tests.harness.request_cases.every_request import ONE_OF_EACH
@@ -68,9 +68,7 @@ def problems_by_kind(cluster: Cluster) -> dict[type[Request], list[tuple[Problem
 
 
 def test_every_check_that_endangers_something_has_a_case() -> None:
-    untried = [
-        check.condition for check in HEALTH_CHECKS if check.endangers and AILMENTS.keys().isdisjoint(check.kinds)
-    ]
+    untried = [check.title for check in HEALTH_CHECKS if check.endangers and AILMENTS.keys().isdisjoint(check.kinds)]
     assert untried == []
 
 

@@ -7,7 +7,7 @@ import random
 import pytest
 
 from hvgui.cluster.records.gaps import Question
-from tests.harness.inventories.dormant_conditions import NO_ADAPTER
+from tests.harness.inventories.dormant_faults import NO_ADAPTER
 from tests.harness.inventories.fault_product import (
     OBSTACLES,
     Case,

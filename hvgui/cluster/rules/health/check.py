@@ -122,29 +122,28 @@ class FaultRule(NamedTuple):
 
 
 class HealthCheck(NamedTuple):
-    """One condition that Health looks for."""
+    """One thing that Health looks for. Each time that it's there, it becomes a finding."""
 
-    condition: str
-    """Its title."""
+    title: str
     finds: tuple[str | FaultRule, ...]
     """The kinds of its findings: a rule for a reported fault, or else how the keys begin."""
     needs: tuple[Topic, ...]
-    """If the query for one of these fails, the condition may be there unseen, and its questions are unknown."""
+    """If the query for one of these fails, a finding may go unseen, and its questions are unknown."""
     validate: str | None
     """The test of Validate that shows its reported faults, and its other findings if they're critical. None: it's
     never critical."""
     changes: tuple[Question, ...] = ()
-    """The questions whose answers the condition changes."""
+    """The questions whose answers its findings change."""
     endangers: tuple[RequestAction, ...] = ()
-    """A request that does one of these to the objects of a finding warns of it. If the lab simulates the condition,
+    """A request that does one of these to the objects of a finding warns of it. If the lab simulates the cause,
     the request's own check does that, and may refuse."""
     code: str = ""
     """The problem code of that warning. Empty: the kind of the finding."""
     told_as: tuple[str, ...] = ()
     """The codes of a request's own problems that say the same, and so replace the warning."""
     doubt: str = ""
-    """Why those questions are unknown while the condition is there, as a clause with `{names}`. Empty: the simulation
-    has the condition, or the plan warns of it."""
+    """Why those questions are unknown while it has a finding, as a clause with `{names}`. Empty: the simulation
+    has the cause, or the plan warns of it."""
     listed_as: str = ""
     """Its phrase under Checked or Not checked. Empty: that of another check, or of a missing fact, stands for it."""
     is_of_nodes: bool = False
@@ -154,7 +153,7 @@ class HealthCheck(NamedTuple):
     remark: str = ""
     """Its thresholds and limits, for the guide."""
     needs_cluster: bool = False
-    """Whether only a failover cluster can have the condition. A standalone host isn't checked for it."""
+    """Whether only a failover cluster can have its findings. A standalone host isn't checked for it."""
 
     @property
     def kinds(self) -> list[str]:

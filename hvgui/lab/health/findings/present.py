@@ -117,7 +117,7 @@ def vms_on_one_connection(cluster: Cluster) -> set[VmId]:
 
 
 def symptom_keys(cluster: Cluster) -> set[str]:
-    """Return the keys of the findings that only show what a condition does."""
+    """Return the keys of the findings that only show what a fault does."""
     nodes = (cluster.nodes[node] for node, _ in unbound_switches(cluster))
     return {key_of("network", f"VMs on {node.name}") for node in nodes} | _keys_of_redirection(cluster)
 

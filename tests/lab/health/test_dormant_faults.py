@@ -1,4 +1,4 @@
-"""Each dormant condition of an inventory is one finding, and harmless ones give no warning."""
+"""Each dormant fault of an inventory is one finding, and harmless ones give no warning."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.lab.what_if.trial import remaining_capacity
 from hvgui.requests.health.report import HealthFinding
 from tests.harness.inventories.collected_inventories import GIB, Json, cluster_of, without_a_row
-from tests.harness.inventories.dormant_conditions import (
+from tests.harness.inventories.dormant_faults import (
     CRITICAL,
     HARMLESS,
     LOST_PATHS,
@@ -54,7 +54,7 @@ from tests.harness.inventories.dormant_conditions import (
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return tmp_path_factory.mktemp("conditions")
+    return tmp_path_factory.mktemp("faults")
 
 
 def changed(change: Change, *, has_pool: bool = False) -> Json:
@@ -226,7 +226,7 @@ def test_only_node_that_is_connected_to_a_volume_cannot_fail(folder: Path) -> No
     assert critical == ["volume-not-connected:hv1", "volume-not-connected:hv3"]
 
 
-def test_conditions_survive_writing_and_anonymizing(folder: Path) -> None:
+def test_faults_survive_writing_and_anonymizing(folder: Path) -> None:
     changes = {kind: change for kind, _, change in (*WARNINGS, *NOTES)}
     cluster = cluster_of(changed(both(*changes.values())), folder)
     anonymous = anonymize_inventory(folder / "inventory.json")[0]

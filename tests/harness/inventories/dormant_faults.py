@@ -1,4 +1,4 @@
-"""A sound inventory with every fact that Health checks, and a change for each dormant condition."""
+"""A sound inventory with every fact that Health checks, and a change for each dormant fault."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ FAULT = "Microsoft.Health.FaultType."
 
 
 def sound(*, has_pool: bool = False) -> Json:
-    """Return three nodes with every fact that the conditions need. The first VM, Kessel, runs on HV1."""
+    """Return three nodes with every fact that the health checks need. The first VM, Kessel, runs on HV1."""
     inventory = collected_by("0.4")
     if not has_pool:
         for section in ("storagePool", "physicalDisks", "virtualDisks", "storageJobs"):
