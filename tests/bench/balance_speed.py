@@ -12,14 +12,13 @@ import tempfile
 import time
 from pathlib import Path
 
-from measuring import say, sized
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.engine.balancing.planner import plan
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.engine.balancing.search import ChangingOwners, Descent
 from hvgui.exchange.building.generated import generate_cluster
+from tests.bench.measuring import say, sized
 from tests.harness.engine.hbal_text import hbal_cluster, population_of, run_hbal
 
 DRAWN = ((64, 320, 1, None), (64, 320, 2, None), (200, 400, 1, None), (64, 1280, 1, 25))

@@ -12,12 +12,11 @@ import time
 from collections import Counter
 from itertools import pairwise
 
-from measuring import say
-
 from hvgui import Lab
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.lab.capacity.options import capacity_options
 from hvgui.lab.capacity.report import capacity_report
+from tests.bench.measuring import say
 from tests.harness.answers.capacity_promises import broken_promises, cluster_with_room
 
 

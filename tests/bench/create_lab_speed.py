@@ -8,18 +8,16 @@ from __future__ import annotations
 import os
 import sys
 import time
-from pathlib import Path
 
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from measuring import say, sized
 from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.opens import built
 from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from hvgui.lab.health.planned_lab import preview_lab
+from tests.bench.measuring import say, sized
 
 
 def longest_pause_seconds(dialog: CreateLabDialog, vms: int) -> float:

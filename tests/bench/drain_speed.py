@@ -13,19 +13,16 @@ import sys
 import time
 from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-
-from measuring import IS_TINY, say, sized
 from PySide6.QtCore import QCoreApplication, QEvent
-from selection_speed import Hands
-from window_speed import Opened
 
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.moves.dialog import MovesDialog
 from hvgui.gui.shell.menus.all_commands import BY_ID
+from tests.bench.measuring import IS_TINY, say, sized
+from tests.bench.selection_speed import Hands
+from tests.bench.window_speed import Opened
 
 _FRAME_MS = 16.0
 _HELD_MS = 50.0

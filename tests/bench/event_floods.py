@@ -15,12 +15,11 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from pathlib import Path
 
-from measuring import IS_TINY, say, sized
-from window_speed import Opened
-
 from hvgui import cli
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.gui.model.objects import Kind, Ref
+from tests.bench.measuring import IS_TINY, say, sized
+from tests.bench.window_speed import Opened
 from tests.harness.answers.jumbled_logs import RECORD
 from tests.harness.answers.written_logs import WrittenLogs
 

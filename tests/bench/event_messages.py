@@ -17,7 +17,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
-from measuring import IS_TINY, say, sized
+from tests.bench.measuring import IS_TINY, say, sized
 
 ROOT = Path(__file__).resolve().parents[2]
 MAX_TIME_FACTOR = 1.3

@@ -19,9 +19,10 @@ from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
 
-from measuring import IS_TINY, say, sized
 from PySide6.QtWidgets import QApplication, QWidget
-from window_speed import Opened, first_forecast_seconds
+
+from tests.bench.measuring import IS_TINY, say, sized
+from tests.bench.window_speed import Opened, first_forecast_seconds
 
 _PATIENCE_SECONDS = 100.0
 _IDLE_SECONDS = 0.005

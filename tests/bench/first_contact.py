@@ -17,12 +17,11 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
-from measuring import IS_TINY, say, sized
-
 from hvgui.exchange.inventory.collector import USUAL_OPTIONS
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.powershell.full_reading_plan import collected_inventory
+from tests.bench.measuring import IS_TINY, say, sized
 from tests.harness.inventories.collector_runs import COLLECTOR
 from tests.harness.powershell.program import POWERSHELL
 from tests.harness.real_cluster.counted_cluster import FIRST_VM, CountedCluster

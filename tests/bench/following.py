@@ -30,8 +30,6 @@ os.environ["QT_QPA_PLATFORM"] = "offscreen"
 
 from contextlib import ExitStack
 
-from measuring import say, sized
-
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.units import MIB
@@ -43,6 +41,7 @@ from hvgui.real_cluster.powershell.lines import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from tests.bench.measuring import say, sized
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
 QUIET_SECONDS = sized(60, 10)

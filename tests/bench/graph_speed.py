@@ -10,15 +10,11 @@ from __future__ import annotations
 
 import argparse
 import os
-import sys
 import time
 from collections.abc import Callable
-from pathlib import Path
 
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-sys.path.insert(0, str(Path(__file__).parents[2]))
 
-from measuring import sized
 from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -29,6 +25,7 @@ from hvgui.gui.graphs.metric_history import MetricHistory
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import Frame, Pace
+from tests.bench.measuring import sized
 from tests.harness.window.scripted_session import Script, ScriptedSession, live_task, play, sample
 
 

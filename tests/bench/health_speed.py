@@ -16,7 +16,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
 
-from measuring import say
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
@@ -28,6 +27,7 @@ from hvgui.exchange.building.generated import generate_cluster
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.importing.inventory import import_inventory
+from tests.bench.measuring import say
 from tests.harness.inventories.imperfect_inventories import write_readings
 
 

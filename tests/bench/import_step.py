@@ -10,8 +10,7 @@ import tempfile
 from contextlib import closing
 from pathlib import Path
 
-from measuring import say, sized
-
+from tests.bench.measuring import say, sized
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.real_cluster.counted_import import run_import
 

@@ -11,8 +11,7 @@ import time
 from random import Random
 from statistics import mean
 
-from measuring import IS_TINY, say, sized
-
+from tests.bench.measuring import IS_TINY, say, sized
 from tests.harness.answers.written_logs import WrittenLogs
 
 WEEK_SECONDS = 7 * 86_400

@@ -24,7 +24,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "gene
 from made_up.cluster import GIB, RELEASES, TIB, Cpu, Disk, Host, MadeUpCluster, Rhythm, Vm, Volume, guid_of
 from made_up.measurements import history, migration_events, samples
 from made_up.sections import inventory
-from measuring import say, sized
+
+from tests.bench.measuring import say, sized
 
 VMS = sized(500, 8)
 NODES = sized(16, 2)

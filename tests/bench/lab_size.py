@@ -17,7 +17,6 @@ import tempfile
 import time
 from pathlib import Path
 
-from measuring import sized
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VmState
@@ -36,6 +35,7 @@ from hvgui.lab.running.outbox import Outbox, OutboxSink
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
+from tests.bench.measuring import sized
 
 LOOKS = sized(60, 1)
 PIECE_SECONDS = 0.05

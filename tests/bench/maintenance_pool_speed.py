@@ -11,11 +11,10 @@ import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
 
-from measuring import IS_TINY, say, sized
-
 from hvgui import Lab
 from hvgui.cluster.results.maintenance_plan import Stage
 from hvgui.lab.maintenance.planning import plan_maintenance
+from tests.bench.measuring import IS_TINY, say, sized
 
 NODES, VMS = sized((16, 400), (2, 4))
 

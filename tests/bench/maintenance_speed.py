@@ -14,13 +14,12 @@ import tempfile
 import time
 from pathlib import Path
 
-from measuring import say, sized
-from speed import TOP, Line, Row, measure_in_turns, run_job, unpack
-
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.maintenance_plan import RUNS, MaintenanceChoices, Stage
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.lab.running.session import Session
+from tests.bench.measuring import say, sized
+from tests.bench.speed import TOP, Line, Row, measure_in_turns, run_job, unpack
 
 NODES, VMS = sized((16, 400), (2, 4))
 _TEN_GIGABIT = 1.25e9

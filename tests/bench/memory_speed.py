@@ -10,7 +10,6 @@ import statistics
 import sys
 import time
 
-from measuring import sized
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -21,6 +20,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to
 from hvgui.engine.shortcuts import quiet_memory
 from hvgui.engine.state.world import Silent
+from tests.bench.measuring import sized
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.engine.memory_labs import TODAY, dynamic_guest
 

@@ -12,8 +12,6 @@ import tempfile
 import time
 from pathlib import Path
 
-from measuring import say
-
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
@@ -22,6 +20,7 @@ from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
+from tests.bench.measuring import say
 
 
 def _rest(session: Session) -> None:

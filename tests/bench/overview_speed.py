@@ -11,15 +11,10 @@ import sys
 import time
 from collections.abc import Callable
 from itertools import pairwise
-from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-
-from measuring import IS_TINY, say, sized
 from PySide6.QtCore import QEventLoop, Qt, QTimer
 from PySide6.QtGui import QPaintEvent
 from shiboken6 import isValid
-from window_speed import Opened
 
 from hvgui.gui.cards.canvas import CardsCanvas
 from hvgui.gui.cards.shading import TileColoring
@@ -27,6 +22,8 @@ from hvgui.gui.model.objects import node_ref
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.storage.sans import FailSan
+from tests.bench.measuring import IS_TINY, say, sized
+from tests.bench.window_speed import Opened
 
 _MIGRATIONS = sized(100, 2)
 _FRAME_MS, _HELD_MS = 16.0, 100.0

@@ -18,8 +18,6 @@ from collections.abc import Callable
 from pathlib import Path
 from statistics import median
 
-from measuring import say, sized
-
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.rows import RowKind
@@ -27,6 +25,7 @@ from hvgui.lab.batch.dated_incidents import recorded_incidents
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.past import RecordedPast
 from hvgui.real_cluster.following.stable_ids import StableIds
+from tests.bench.measuring import say, sized
 from tests.harness.real_cluster.recorded_clusters import DAY_MS, HOUR_MS, MadeUpReadings, cluster_record
 
 

@@ -21,22 +21,22 @@ from types import ModuleType
 BENCH = Path(__file__).resolve().parent
 RUNS = {
     "balance_speed.py": "uneven",
-    "chaos_runs.py --runs 1 --hours 0.05 --processes 1": "0 went wrong",
+    "searches/chaos_runs.py --runs 1 --hours 0.05 --processes 1": "0 went wrong",
     "drain_speed.py": "a frame",
     "first_answers.py article-lab cluster.balance": "first answer after",
     "first_contact.py": "operations",
     "following.py": "objects per reading",
-    "following_failures.py --runs 1 --readings 10": "0 went wrong",
+    "searches/following_failures.py --runs 1 --readings 10": "0 went wrong",
     "graph_speed.py --seconds 0.01 --vms 8 --nodes 2": "once full",
     "growth.py drain --vms 8 16": "x)",
     "capacity_speed.py --vms 8 --clusters 1": "broken promises",
-    "capacity_range.py --histories 3": "sudden rise",
+    "searches/capacity_range.py --histories 3": "sudden rise",
     "event_floods.py": "holds the window",
     "event_messages.py": "with messages",
     "health_speed.py --vms 8": "troubled",
-    "imperfect_clusters.py --clusters 1 --first 11 --shares 100": "0 went wrong",
+    "searches/imperfect_clusters.py --clusters 1 --first 11 --shares 100": "0 went wrong",
     "import_step.py": "operations",
-    "incident_nights.py --nights 3": ", 0 went wrong",
+    "searches/incident_nights.py --nights 3": ", 0 went wrong",
     "incident_speed.py": "times as long",
     "inventory_speed.py": "to open 8 VMs",
     "lab_size.py --days 0.042 --sample article-lab --an-hour 1": "undo",
@@ -44,21 +44,21 @@ RUNS = {
     "maintenance_speed.py": "another choice",
     "memory_speed.py": "real time",
     "moment_size.py article-lab --commands 3": "ms to read",
-    "mutated_imports.py --files 2": "0 faults",
-    "one_answer.py --clusters 2": "0 disagree",
-    "every_place_agrees.py --clusters 2 --less 0": "0 disagree",
+    "searches/mutated_imports.py --files 2": "0 faults",
+    "searches/one_answer.py --clusters 2": "0 disagree",
+    "searches/every_place_agrees.py --clusters 2 --less 0": "0 disagree",
     "overview_speed.py": "unavailable",
-    "wrong_yes.py --sample 5": ", 0 went wrong",
+    "searches/wrong_yes.py --sample 5": ", 0 went wrong",
     "volume_speed.py": "a frame",
-    "random_runbooks.py --sequences 1": "sequences ended wrong",
-    "random_walk.py --actions 20": "0 went wrong",
+    "searches/random_runbooks.py --sequences 1": "sequences ended wrong",
+    "searches/random_walk.py --actions 20": "0 went wrong",
     "recording.py --days 0.05 --nodes 2 --vms 8": "any moment",
-    "runbook_nights.py --first 1 --every 999": "runs ended wrong",
+    "searches/runbook_nights.py --first 1 --every 999": "runs ended wrong",
     "selection_speed.py article-lab pages choose menus dialogs forms jobs later_steps migrate": "migrations begun",
     "selection_speed.py article-lab commands": "vm.turn-off, all VMs",
     "session_speed.py": "file: open",
     "speed.py --alone maintenance": "migrations)",
-    "step_faults.py --drawn 2 --kinds": "2 cases, 0 went wrong",
+    "searches/step_faults.py --drawn 2 --kinds": "2 cases, 0 went wrong",
     "storage_speed.py": "scrolled",
     "table_limits.py . 8": "Cluster0",
     "table_speed.py": "with the lab of",
@@ -123,13 +123,12 @@ def _share_a_fork_server() -> None:
 
 
 def main(scripts: list[str]) -> int:
-    """Run the scripts that are named, or all."""
+    """Run the scripts that are named as in `RUNS`, or all."""
     failed = 0
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         os.environ.update({f"XDG_{name}_HOME": folder for name in ("CONFIG", "DATA", "STATE")})
         os.environ.update(BENCH_TINY="1", SAMPLE="article-lab", PYTHONPATH=str(BENCH.parents[1]))
         os.environ["QT_QPA_PLATFORM"] = "offscreen"
-        sys.path.insert(0, str(BENCH.parents[1]))
         _share_a_fork_server()
         _import_everything()
         for command in RUNS:

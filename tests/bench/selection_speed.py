@@ -22,7 +22,6 @@ from functools import partial
 from itertools import product
 from pathlib import Path
 
-from measuring import say
 from PySide6.QtCore import QObject, QPoint, Qt, QTimer
 from PySide6.QtGui import QDrag
 from PySide6.QtWidgets import (
@@ -35,9 +34,10 @@ from PySide6.QtWidgets import (
     QTableWidget,
     QTableWidgetItem,
 )
-from window_speed import Opened
 
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
+from tests.bench.measuring import say
+from tests.bench.window_speed import Opened
 
 try:
     from hvgui.gui.commands.opens import is_assembling

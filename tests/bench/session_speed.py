@@ -15,8 +15,6 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from measuring import say, sized
-
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
@@ -25,6 +23,7 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
+from tests.bench.measuring import say, sized
 
 SECONDS = float(os.environ.get("SECONDS_A_PART", sized("15", "0.05")))
 

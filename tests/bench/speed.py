@@ -23,8 +23,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-from measuring import say, sized
-from workloads import FRAME_YARDSTICKS, JOB_COMMANDS, LIST_ACTS, WINDOW_WORKLOADS, Figures
+from tests.bench.measuring import say, sized
+from tests.bench.workloads import FRAME_YARDSTICKS, JOB_COMMANDS, LIST_ACTS, WINDOW_WORKLOADS, Figures
 
 TOP = Path(__file__).resolve().parents[2]
 PAGE = TOP / "resources" / "guide" / "8-reference" / "19-speed.md"
@@ -232,7 +232,9 @@ def _python(source: Path, *arguments: str) -> str:
     """Run Python on a source, in a home of its own and without a screen, and return what it prints."""
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as home:
         variables = os.environ | {f"XDG_{name}_HOME": home for name in ("CONFIG", "DATA", "STATE")}
-        variables |= {"PYTHONPATH": str(source), "PYTHONHASHSEED": "0", "QT_QPA_PLATFORM": "offscreen"}
+        # The source has the package `hvgui`, and this checkout the benchmarks.
+        path = os.pathsep.join((str(source), str(TOP)))
+        variables |= {"PYTHONPATH": path, "PYTHONHASHSEED": "0", "QT_QPA_PLATFORM": "offscreen"}
         command = [sys.executable, *arguments]
         done = subprocess.run(command, cwd=home, env=variables, capture_output=True, text=True, check=False)
     if done.returncode:

@@ -9,7 +9,6 @@ import sys
 import time
 from collections.abc import Callable
 
-from measuring import say, sized
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QMainWindow, QScrollArea
@@ -36,6 +35,7 @@ from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.storage_columns import DISK_TABLE
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
+from tests.bench.measuring import say, sized
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.window.mock_session import MockSession
 

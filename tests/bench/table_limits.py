@@ -12,8 +12,7 @@ import sys
 import zipfile
 from pathlib import Path
 
-from measuring import sized
-
+from tests.bench.measuring import sized
 from tests.harness.files.workbook_writing import column_name, write_workbook
 
 _FIRST = ("VM", "Powerstate", "Template", "CPUs", "Memory", "Provisioned MiB", "In Use MiB", "Cluster", "VM UUID")

@@ -10,12 +10,11 @@ import tempfile
 import time
 from pathlib import Path
 
-from measuring import sized
-
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import build_sized_lab
 from hvgui.exchange.tables.sizing import calculate_sizing
 from hvgui.exchange.tables.sizing_plan import SizingPlan
+from tests.bench.measuring import sized
 from tests.harness.files.rvtools_export import rvtools_sheets
 from tests.harness.files.workbook_writing import write_workbook
 

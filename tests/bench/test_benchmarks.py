@@ -3,41 +3,35 @@
 from __future__ import annotations
 
 import cProfile
-import importlib
 import json
-import runpy
 import shutil
 import subprocess
 from pathlib import Path
-from types import CodeType, ModuleType
+from types import CodeType
 from typing import Any
 
 import pytest
 
 from hvgui import Lab
+from tests.bench import run_tiny, speed, workloads
+from tests.bench.plain_inventory import plain_inventory
 
 BENCH = Path(__file__).resolve().parent
-RUN_ELSEWHERE = {"kills.py", "mutated_labs.py", "mutants.py"}
+RUN_ELSEWHERE = {"searches/kills.py", "searches/mutated_labs.py", "mutation/mutants.py"}
 """By `test_fuzz_harnesses_find_nothing` and test_mutants.py."""
 
 
-@pytest.fixture
-def speed(monkeypatch: pytest.MonkeyPatch) -> ModuleType:
-    monkeypatch.syspath_prepend(BENCH)
-    return importlib.import_module("speed")
-
-
 def test_no_benchmark_is_left_out() -> None:
-    scripts = {path.name for path in BENCH.glob("*.py") if "\nif __name__ ==" in path.read_text(encoding="utf-8")}
-    listed = {command.split()[0] for command in runpy.run_path(str(BENCH / "run_tiny.py"))["RUNS"]}
+    runnable = [path for path in BENCH.rglob("*.py") if "\nif __name__ ==" in path.read_text(encoding="utf-8")]
+    scripts = {path.relative_to(BENCH).as_posix() for path in runnable}
+    listed = {command.split()[0] for command in run_tiny.RUNS}
     assert scripts == listed | RUN_ELSEWHERE | {"run_tiny.py"}
 
 
 @pytest.mark.thorough
 @pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")
-def test_every_workload_of_the_engine_does_work(speed: ModuleType) -> None:
+def test_every_workload_of_the_engine_does_work() -> None:
     """They share this process, which saves a start for each."""
-    workloads = importlib.import_module("workloads")
     jobs = {line.job for row in speed.table_rows("tiny").values() for line in row.lines}
     assert {job[0] for job in jobs} == {*workloads.ENGINE_WORKLOADS, *workloads.WINDOW_WORKLOADS}
     for name, *arguments in jobs:
@@ -59,11 +53,9 @@ def calls_about_knowledge(inventory: dict[str, Any], folder: Path) -> int:
 
 
 @pytest.mark.thorough
-@pytest.mark.usefixtures("speed")
 @pytest.mark.parametrize("is_half_read", [False, True])
 def test_forecasts_do_not_ask_what_is_known_of_each_bystander(tmp_path: Path, is_half_read: bool) -> None:
     """Each of the two forecasts may compare a VM's load with the imported one. `source_of` takes ten calls."""
-    plain_inventory = importlib.import_module("plain_inventory").plain_inventory
     small, large = (plain_inventory(4, vms, is_half_read=is_half_read) for vms in (16, 216))
     # The added VMs are on a node that has answered, and that isn't drained.
     bystanders = {vm["Name"] for vm in large["vms"][16:] if vm["ComputerName"] == "HV03"}
@@ -74,15 +66,15 @@ def test_forecasts_do_not_ask_what_is_known_of_each_bystander(tmp_path: Path, is
 
 
 @pytest.mark.thorough
-def test_short_work_is_measured_in_copies_that_each_do_it_once(speed: ModuleType) -> None:
+def test_short_work_is_measured_in_copies_that_each_do_it_once() -> None:
     code = (
-        "import workloads; done = []; "
+        "from tests.bench import workloads; done = []; "
         "print(workloads.measure_in_copies(lambda: done.append(1) or {'count': len(done)})['count'])"
     )
-    assert speed._python(BENCH, "-c", code).strip() == "1"
+    assert speed._python(speed.TOP, "-c", code).strip() == "1"
 
 
-def test_sources_take_turns(speed: ModuleType) -> None:
+def test_sources_take_turns() -> None:
     order = []
 
     def run(source: str, job: tuple[object, ...]) -> dict[str, float]:
@@ -108,7 +100,7 @@ def test_sources_take_turns(speed: ModuleType) -> None:
         ("copy", {"value": 3.0}, ["3.00 s", "2.00", "0.95 times as fast", "yes"]),
     ],
 )
-def test_line_is_judged_by_its_lowest_times(speed: ModuleType, row: str, after: dict, cells: list[str]) -> None:
+def test_line_is_judged_by_its_lowest_times(row: str, after: dict, cells: list[str]) -> None:
     line = speed.table_rows("full")[row].lines[0]
     count = {"count": 100} if "count" in after else {}
     old = [{"value": 9.0} | count, {"value": 6.0} | count]
@@ -118,7 +110,7 @@ def test_line_is_judged_by_its_lowest_times(speed: ModuleType, row: str, after: 
 
 @pytest.mark.thorough
 def test_whole_table_replaces_the_one_in_the_guide(
-    speed: ModuleType, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     page = Path(shutil.copy(speed.PAGE, tmp_path))
     old = speed.PAGE.read_text(encoding="utf-8")
@@ -159,13 +151,13 @@ def test_whole_table_replaces_the_one_in_the_guide(
 
 
 @pytest.mark.parametrize("words", ["days", "--turns 0", "--write day", "--write --size short", "--calls click"])
-def test_wrong_arguments_are_refused_before_measuring(speed: ModuleType, words: str) -> None:
+def test_wrong_arguments_are_refused_before_measuring(words: str) -> None:
     with pytest.raises(SystemExit, match="2"):
         speed.main(words.split())
 
 
 @pytest.mark.skipif(shutil.which("git") is None, reason="git isn't installed")
-def test_commit_is_unpacked_without_later_changes(speed: ModuleType, tmp_path: Path) -> None:
+def test_commit_is_unpacked_without_later_changes(tmp_path: Path) -> None:
     for folder in ("hvgui", "resources"):
         (tmp_path / folder).mkdir()
         (tmp_path / folder / "file").write_text("committed")

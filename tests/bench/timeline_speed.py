@@ -12,13 +12,10 @@ import random
 import sys
 import tempfile
 import time
-from pathlib import Path
 
 if not any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM")):
     os.environ["QT_QPA_PLATFORM"] = "offscreen"
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from measuring import say, sized
 from PySide6.QtCore import QEventLoop, QTimer
 from PySide6.QtGui import QPixmap
 from PySide6.QtWidgets import QApplication
@@ -27,6 +24,7 @@ from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application, prepare
+from tests.bench.measuring import say, sized
 
 _PLAYED_SECONDS = sized(600, 5)
 _LOOKS = sized(9, 1)

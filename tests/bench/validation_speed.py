@@ -14,9 +14,7 @@ import time
 from pathlib import Path
 
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from measuring import say, sized
 from PySide6.QtCore import QCoreApplication, QObject, QTimer
 
 from hvgui.cluster.cluster import Cluster
@@ -25,6 +23,7 @@ from hvgui.exchange.reports.validation_report import validation_html
 from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
 from hvgui.lab.health.check import validate
 from hvgui.lab.validation.running import PacedProgress, ValidationPlan
+from tests.bench.measuring import say, sized
 
 _BEAT_MS = 10
 _ROUNDS = sized(20, 1)

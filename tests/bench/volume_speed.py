@@ -13,12 +13,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent))
-
-from measuring import IS_TINY, say, sized
 from msgspec.structs import replace
 from PySide6.QtCore import QCoreApplication, QEvent
-from window_speed import Opened
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import GIB, NANOSECONDS
@@ -28,6 +24,8 @@ from hvgui.gui.features.storage.move_storage.dialog import move_vms_off
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.lab.running.session import Session
 from hvgui.requests.checks.volume_choice import volume_options
+from tests.bench.measuring import IS_TINY, say, sized
+from tests.bench.window_speed import Opened
 
 _FRAME_MS = 16.0
 _SECONDS = sized(120, 2)

@@ -24,9 +24,7 @@ from typing import Any, NamedTuple
 
 if not any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM")):
     os.environ["QT_QPA_PLATFORM"] = "offscreen"
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from measuring import say, sized
 from PySide6.QtCore import QEvent, QEventLoop, QObject, Qt, QTimer
 from PySide6.QtWidgets import QApplication, QGraphicsView
 
@@ -34,6 +32,7 @@ from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from tests.bench.measuring import say, sized
 
 _RUNS = sized(7, 1)
 _BEAT_MS = 10

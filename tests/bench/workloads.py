@@ -23,8 +23,8 @@ from contextlib import redirect_stdout
 from pathlib import Path
 from typing import Any
 
-from measuring import say, sized
-from plain_inventory import plain_inventory
+from tests.bench.measuring import say, sized
+from tests.bench.plain_inventory import plain_inventory
 
 Figures = dict[str, Any]
 """`value` is processor time in seconds, or a number of calls. `note` says what was done, or what took longest."""
@@ -276,19 +276,19 @@ def copies(nodes: int, vms: int, count: int) -> Work:
     return work
 
 
-def start(source: Path, runs: int) -> Figures:
+def start(runs: int) -> Figures:
     """Measure the start of the program and of a bare Qt window."""
-    from window_speed import start_seconds
+    import hvgui
+    from tests.bench.window_speed import start_seconds
 
-    found = start_seconds(source, runs)
+    found = start_seconds(Path(hvgui.__file__).parents[1], runs)
     return {"value": found.window_seconds, "bare": found.bare_seconds, "lab": found.lab_seconds}
 
 
-def skip_ahead(source: Path, name: str, hours: float) -> Figures:
+def skip_ahead(name: str, hours: float) -> Figures:
     """Measure an hour of Skip ahead in the window, and then a longer skip. People wait for the elapsed time."""
-    from window_speed import skip_seconds
+    from tests.bench.window_speed import skip_seconds
 
-    sys.path.insert(0, str(source))
     short, long = skip_seconds(name, (min(1, hours), hours))
     return {"hour": short.elapsed, "value": long.elapsed, "processor": long.processor, "late": long.latest_beat}
 
@@ -301,20 +301,18 @@ JOB_COMMANDS = {
 }
 
 
-def first_forecasts(source: Path, name: str) -> Figures:
+def first_forecasts(name: str) -> Figures:
     """Measure how long each of the four dialogs takes to its first forecast. People wait for the elapsed time."""
-    from window_speed import first_forecast_seconds
+    from tests.bench.window_speed import first_forecast_seconds
 
-    sys.path.insert(0, str(source))
     seconds = first_forecast_seconds(name, list(JOB_COMMANDS.values()))
     return {**seconds, "value": sum(seconds.values())}
 
 
-def capacity_rows(source: Path, name: str) -> Figures:
+def capacity_rows(name: str) -> Figures:
     """Measure the window and its workers from opening Capacity until its options have their rows."""
-    from first_answers import first_answer_seconds
+    from tests.bench.first_answers import first_answer_seconds
 
-    sys.path.insert(0, str(source))
     processor_seconds, seconds = first_answer_seconds(name, "cluster.capacity")
     return {"value": processor_seconds, "elapsed": seconds}
 
@@ -329,11 +327,10 @@ FRAME_YARDSTICKS = {
 """Each job, and the job of the earlier commit that its frames are compared with."""
 
 
-def job_frames(source: Path, name: str, frames: int) -> Figures:
+def job_frames(name: str, frames: int) -> Figures:
     """Measure the frames of the main dialogs while their jobs run."""
-    from window_speed import frame_seconds
+    from tests.bench.window_speed import frame_seconds
 
-    sys.path.insert(0, str(source))
     seconds = frame_seconds(name, frames)
     return {**seconds, "value": sum(seconds.values())}
 
@@ -341,21 +338,18 @@ def job_frames(source: Path, name: str, frames: int) -> Figures:
 LIST_ACTS = {"wheel": "scrolling by three rows", "page": "scrolling by pages", "update": "new values"}
 
 
-def list_frames(source: Path, name: str, frames: int) -> Figures:
+def list_frames(name: str, frames: int) -> Figures:
     """Measure the list of VMs while it scrolls, and while its values change."""
-    from window_speed import list_seconds
+    from tests.bench.window_speed import list_seconds
 
-    sys.path.insert(0, str(source))
     seconds = list_seconds(name, frames)
     return {**seconds, "value": sum(seconds.values())}
 
 
-def clicks(source: Path, name: str, *parts: str) -> Figures:
+def clicks(name: str, *parts: str) -> Figures:
     """Measure the longest hold of the main thread, among the clicks of `selection_speed.py`."""
-    from selection_speed import PARTS, hold_seconds
+    from tests.bench.selection_speed import PARTS, hold_seconds
 
-    # That import has put today's source first, and worker processes inherit the path.
-    sys.path.insert(0, str(source))
     holds = hold_seconds(name, parts or PARTS)
     longest = max(holds, key=holds.__getitem__)
     return {"value": holds[longest], "note": longest, "sum": sum(holds.values())}
@@ -482,7 +476,7 @@ def main(folder: str, *words: str) -> None:
     name, *texts = (word for word in words if word != "--calls")
     arguments = [json.loads(text) if text[0].isdigit() else text for text in texts]
     if name in WINDOW_WORKLOADS:
-        found = WINDOW_WORKLOADS[name](source, *arguments)
+        found = WINDOW_WORKLOADS[name](*arguments)
     elif name in SHORT_WORKLOADS and "--calls" not in words:
         found = measure_in_copies(ENGINE_WORKLOADS[name](*arguments))
     else:

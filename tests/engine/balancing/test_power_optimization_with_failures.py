@@ -113,7 +113,7 @@ def run_random_failures(seed: int, minutes: int) -> tuple[World, Recorder]:
 @pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(6))
 def test_power_saving_leaves_no_vm_unplaced_and_all_run_eventually(seed: int) -> None:
-    """A few of the runs that `tests/bench/chaos_runs.py` makes by the hundred."""
+    """A few of the runs that `tests/bench/searches/chaos_runs.py` makes by the hundred."""
     world, sink = run_random_failures(seed, 60)
     assert settle(switched_off(world, sink), sink) == []
 

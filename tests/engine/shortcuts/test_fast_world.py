@@ -33,7 +33,7 @@ def _after(world: World, seconds: float) -> bytes:
 @pytest.mark.thorough
 @pytest.mark.parametrize("number", [2, 3, 130])
 def test_chaos_run_is_the_same_without_shortcuts(number: int) -> None:
-    """`tests/bench/chaos_runs.py --compare` does this for any number of runs. In run 130, a volume fills up."""
+    """`tests/bench/searches/chaos_runs.py --compare` does this for many runs. In run 130, a volume fills up."""
     course = replace(HOUR, hours=0.4)
     fast, plain = (run(number, course, has_pool=number == 3, shortcuts=shortcuts) for shortcuts in (True, False))
     assert fast.fingerprint == plain.fingerprint != ""

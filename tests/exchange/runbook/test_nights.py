@@ -1,4 +1,7 @@
-"""A patch night on a mock that behaves as real clusters do. `tests/bench/runbook_nights.py` has all releases."""
+"""A patch night on a mock that behaves as real clusters do.
+
+`tests/bench/searches/runbook_nights.py` has all releases.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
 """A few random sequences go from a reading through a lab and its runbook to another reading.
 
-`tests/bench/random_runbooks.py` takes hundreds.
+`tests/bench/searches/random_runbooks.py` takes hundreds.
 """
 
 from __future__ import annotations

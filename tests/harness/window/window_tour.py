@@ -1,6 +1,6 @@
 """A user who tries everything on an imported cluster, with `Pacing` on: tabs, commands, and the central dialogs.
 
-It doesn't need pytest, so that `tests/bench/imperfect_clusters.py` can take it through many clusters.
+It doesn't need pytest, so that `tests/bench/searches/imperfect_clusters.py` can take it through many clusters.
 """
 
 from __future__ import annotations

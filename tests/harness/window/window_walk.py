@@ -5,7 +5,7 @@ The seed decides each choice. Frames and answers arrive in real time, also in th
 the same seed can part. A fault therefore comes with the actions before it. A freeze ends the process: see
 `freeze_watch`.
 
-It doesn't need pytest, so that `tests/bench/random_walk.py` can walk far.
+It doesn't need pytest, so that `tests/bench/searches/random_walk.py` can walk far.
 """
 
 from __future__ import annotations

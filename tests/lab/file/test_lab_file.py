@@ -36,7 +36,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 
 if TYPE_CHECKING:
-    from conftest import Bench
+    from tests.lab.conftest import Bench
 
 PAUSE = PauseVm(VmId(1))
 

@@ -30,7 +30,7 @@ from hvgui.requests.network.cluster_networks import CutLink
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, StartVm
 
 if TYPE_CHECKING:
-    from conftest import Bench
+    from tests.lab.conftest import Bench
 
 MIGRATE = LiveMigrate(VmId(0), NodeId(1))
 ExpectLog = Callable[[str], AbstractContextManager[list[str]]]

@@ -23,7 +23,7 @@ from hvgui.requests.storage.sans import FailSan
 from tests.harness.engine.mass_events import SAN, lab_of
 
 if TYPE_CHECKING:
-    from conftest import Bench
+    from tests.lab.conftest import Bench
 
 LOST_NS = 60 * NANOSECONDS
 RECORD = replace(lab_of("SAN fails", 4, 60), profile=PROFILES["2012 R2"])

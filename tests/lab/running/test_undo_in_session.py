@@ -267,7 +267,7 @@ def test_verify_names_the_first_difference(
 )
 def test_fuzz_harnesses_find_nothing(harness: str, count: str) -> None:
     """Manual runs use thousands of kills and files."""
-    script = ROOT / "tests" / "bench" / harness
+    script = ROOT / "tests" / "bench" / "searches" / harness
     done = subprocess.run(
         [sys.executable, str(script), count, "--seed", "2"],
         cwd=ROOT,

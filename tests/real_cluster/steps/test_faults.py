@@ -1,4 +1,7 @@
-"""A step while the connection is cut, or PowerShell or hvgui is killed. tests/bench/step_faults.py tries more."""
+"""A step while the connection is cut, or PowerShell or hvgui is killed.
+
+`tests/bench/searches/step_faults.py` tries more.
+"""
 
 import pytest
 

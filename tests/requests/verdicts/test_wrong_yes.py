@@ -1,4 +1,7 @@
-"""Less knowledge never gives a yes, and neither does a second fault. `tests/bench/wrong_yes.py` has all cases."""
+"""Less knowledge never gives a yes, and neither does a second fault.
+
+`tests/bench/searches/wrong_yes.py` has all cases.
+"""
 
 from __future__ import annotations
 

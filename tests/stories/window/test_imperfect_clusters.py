@@ -1,4 +1,7 @@
-"""Everything in the window works on clusters as they really come. `tests/bench/imperfect_clusters.py` tries 200."""
+"""Everything in the window works on clusters as they really come.
+
+`tests/bench/searches/imperfect_clusters.py` tries 200.
+"""
 
 from __future__ import annotations
 

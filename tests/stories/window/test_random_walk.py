@@ -1,6 +1,6 @@
 """Clicking at random raises no error and freezes nothing, however small or imperfect the lab is.
 
-`tests/bench/random_walk.py` walks much further.
+`tests/bench/searches/random_walk.py` walks much further.
 """
 
 from __future__ import annotations
@@ -23,11 +23,9 @@ from tests.harness.window.window_walk import Walk, last_actions
 
 Expectation = Callable[..., AbstractContextManager[object]]
 _ACTIONS = 60
-_BENCH = Path(__file__).resolve().parents[2] / "bench"
 _FREEZING_WALK = """
 import itertools, pathlib, sys
-sys.path.insert(0, sys.argv[1])
-import random_walk
+from tests.bench.searches import random_walk
 from tests.harness.window import freeze_watch
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
 
@@ -38,7 +36,7 @@ def loop_outside_python(_tree, _cluster, vm):
         all(itertools.repeat(True))
 
 SnapshotTree.show_vm = loop_outside_python
-random_walk.take_walk(random_walk.ImportedLab("unsound"), 8, 1_000, pathlib.Path(sys.argv[2]))
+random_walk.take_walk(random_walk.ImportedLab("unsound"), 8, 1_000, pathlib.Path(sys.argv[1]))
 """
 
 
@@ -87,7 +85,7 @@ def test_walk_notices_a_page_that_raises(
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows has no timer for processor time")
 @pytest.mark.release
 def test_walk_finds_a_tab_that_freezes_for_a_flaw_of_the_import_and_says_where(tmp_path: Path) -> None:
-    command = [sys.executable, "-c", _FREEZING_WALK, str(_BENCH), str(tmp_path)]
+    command = [sys.executable, "-c", _FREEZING_WALK, str(tmp_path)]
     ended = subprocess.run(command, capture_output=True, text=True, check=False)
     assert ended.returncode == -signal.SIGVTALRM, ended.stderr
     assert "in loop_outside_python" in ended.stderr

@@ -1,4 +1,4 @@
-"""Follows simulations through random failures: `python tests/bench/following_failures.py [--runs 200]`.
+"""Follows simulations through random failures: `python tests/bench/searches/following_failures.py [--runs 200]`.
 
 tests/harness/real_cluster/followed_failures.py says what is compared with their truth.
 """
@@ -10,8 +10,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from measuring import say
-
+from tests.bench.measuring import say
 from tests.harness.real_cluster.followed_failures import follow_failures
 
 

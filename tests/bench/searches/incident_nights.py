@@ -1,5 +1,6 @@
-"""Compares the accounts of seeded nights with their truth: `python tests/bench/incident_nights.py [--nights 300]`.
+"""Compares the accounts of seeded nights with their truth.
 
+Run by hand: `python tests/bench/searches/incident_nights.py [--nights 300]`.
 tests/harness/answers/seeded_nights.py has the failures.
 """
 
@@ -11,8 +12,7 @@ import tempfile
 from collections import Counter
 from pathlib import Path
 
-from measuring import say
-
+from tests.bench.measuring import say
 from tests.harness.answers.nights_from_logs import HANDICAPS, faults_from_logs, has_known_cause, told_by_logs
 from tests.harness.answers.recorded_nights import recording_mistakes
 from tests.harness.answers.seeded_nights import SeededNight

@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.imports.found_vms import invalid_values
 
-SOUND = Path(__file__).parents[2] / "data" / "inventories" / "sound.json"
+SOUND = Path(__file__).parents[3] / "data" / "inventories" / "sound.json"
 
 
 @pytest.fixture

@@ -1,8 +1,9 @@
 """Does every place show the same verdict, color and load? Does any answer better when less is known?
 
-Run by hand: `python tests/bench/every_place_agrees.py`, also with `--clusters 2000`, `--less 20` and `--first 0`. Each
-cluster is drawn from its number: the even ones are inventories, and the odd ones tight labs. The first `--less`
-inventories are also imported once for each query of the collector that can fail, and without each essential part.
+Run by hand: `python tests/bench/searches/every_place_agrees.py`, also with `--clusters 2000`, `--less 20` and
+`--first 0`. Each cluster is drawn from its number: the even ones are inventories, and the odd ones tight labs. The
+first `--less` inventories are also imported once for each query of the collector that can fail, and without each
+essential part.
 """
 
 from __future__ import annotations
@@ -14,9 +15,8 @@ import time
 from collections import Counter
 from pathlib import Path
 
-from measuring import say
-
 from hvgui import Lab
+from tests.bench.measuring import say
 from tests.harness.answers.every_place import better_with_less, disagreements, drawn_inventory, lab_of, quick_places
 from tests.harness.clusters.tight_clusters import tight_cluster
 

@@ -32,7 +32,7 @@ from tests.harness.inventories.measured_inventories import (
     week,
 )
 
-DATA = Path(__file__).parents[2] / "data" / "inventories"
+DATA = Path(__file__).parents[3] / "data" / "inventories"
 DYNAMIC = {"DynamicMemoryEnabled": True, "MemoryStartup": 2 * GIB, "MemoryMaximum": 64 * GIB}
 
 

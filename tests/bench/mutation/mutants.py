@@ -1,7 +1,7 @@
 """Do the quick tests notice a fault in verdicts, or in the guards of real steps? Mutation testing, on Linux and macOS.
 
     pip install -c packaging/constraints.txt -e ".[test,mutants]"
-    python tests/bench/mutants.py [SUBJECT ...] [--sample N] [--seed S]
+    python tests/bench/mutation/mutants.py [SUBJECT ...] [--sample N] [--seed S]
 
 Prints each mutant that no test catches as a diff, and the score of each subject. The exit code is 1 if one is below
 90 %. The mutants are made by the operators of mutmut. Its own runner isn't used, because it leaves out decorated
@@ -31,7 +31,7 @@ from itertools import islice
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from mutant_runs import MAX_CALLS, TOP, Mutant, QuickTests, with_quick_tests
+from tests.bench.mutation.mutant_runs import MAX_CALLS, TOP, Mutant, QuickTests, with_quick_tests
 
 AIM_PERCENT = 90
 EQUIVALENT = Path(__file__).with_name("equivalent_mutants.toml")

@@ -1,7 +1,7 @@
 """Does a failed query, or a second fault, ever turn an answer into a yes?
 
-Run by hand: `python tests/bench/wrong_yes.py` tries each bad value with each failed query and with each other bad
-value. `--sample 5000 --seed 1` draws some of these cases.
+Run by hand: `python tests/bench/searches/wrong_yes.py` tries each bad value with each failed query and with each other
+bad value. `--sample 5000 --seed 1` draws some of these cases.
 """
 
 from __future__ import annotations
@@ -11,8 +11,7 @@ import random
 import sys
 import time
 
-from measuring import say
-
+from tests.bench.measuring import say
 from tests.harness.inventories.fault_product import all_cases, wrong_yes
 
 

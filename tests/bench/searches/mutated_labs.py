@@ -1,4 +1,6 @@
-"""Opens damaged and hostile lab files by the thousand: `python tests/bench/mutated_labs.py [--files 10000] [--seed 1]`.
+"""Opens damaged and hostile lab files by the thousand.
+
+Run by hand: `python tests/bench/searches/mutated_labs.py [--files 10000] [--seed 1]`.
 
 A healthy lab with branches, events and metrics is mutated: bits are flipped, the end is cut off, pages are swapped,
 ranges are overwritten, or SQL changes its tables and rows, with or without valid checksums. So is the write-ahead log

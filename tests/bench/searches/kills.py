@@ -1,4 +1,4 @@
-"""Kills a busy session at random moments and opens its lab again: `python tests/bench/kills.py [--kills 500]`.
+"""Kills a busy session at random moments and opens its lab again: `python tests/bench/searches/kills.py [--kills 500]`.
 
 In each round, a process runs the test lab, makes requests, undoes, redoes, shows the past, and creates and switches
 branches. It prints the number of each accepted command, and is killed at a random moment. Then the lab is opened: every
@@ -30,7 +30,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, StartVm, TurnOffVm
 
-ROOT = Path(__file__).parents[2]
+ROOT = Path(__file__).parents[3]
 ROUNDS_A_LAB = 20
 
 

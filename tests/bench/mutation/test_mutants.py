@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-import importlib
 import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-BENCH = Path(__file__).resolve().parent
+from tests.bench.mutation import mutants
+from tests.bench.mutation.mutant_runs import TOP
+
 TRIAL = """
-from mutant_runs import TOP, Mutant, with_quick_tests
+from tests.bench.mutation.mutant_runs import TOP, Mutant, with_quick_tests
 
 path, tests = TOP / "hvgui/cluster/rules/storage/pool_health.py", ["tests/cluster/rules/storage/test_pool_health.py"]
 bodies = ["return bool(self.nodes)", "return bool(self.drives or self.nodes)"]
@@ -25,7 +26,7 @@ raise SystemExit(with_quick_tests(tests, work))
 @pytest.mark.thorough
 @pytest.mark.skipif(sys.platform != "linux", reason="each mutant runs in a fork")
 def test_only_mutants_that_change_nothing_or_are_not_reached_survive() -> None:
-    done = subprocess.run([sys.executable, "-c", TRIAL], cwd=BENCH, capture_output=True, text=True, check=False)
+    done = subprocess.run([sys.executable, "-c", TRIAL], cwd=TOP, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert done.stdout.strip().splitlines() == [
         "def __bool__(self): return bool(self.drives or self.nodes)",
@@ -33,14 +34,12 @@ def test_only_mutants_that_change_nothing_or_are_not_reached_survive() -> None:
     ]
 
 
-def test_subjects_and_equivalent_mutants_name_what_exists(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.syspath_prepend(BENCH)
-    command = importlib.import_module("mutants")
+def test_subjects_and_equivalent_mutants_name_what_exists() -> None:
     sources = {}
-    for subject in command.SUBJECTS.values():
-        assert all((command.TOP / path).exists() for path in subject.tests)
-        sources |= {Path(path).stem: (command.TOP / "hvgui" / path).read_text("utf-8") for path in subject.modules}
-    for name, reasons in command.equivalent_mutants().items():
+    for subject in mutants.SUBJECTS.values():
+        assert all((TOP / path).exists() for path in subject.tests)
+        sources |= {Path(path).stem: (TOP / "hvgui" / path).read_text("utf-8") for path in subject.modules}
+    for name, reasons in mutants.equivalent_mutants().items():
         module, *_, function = name.split(".")
         assert f"def {function}(" in sources[module], name
         assert all(reasons.values())

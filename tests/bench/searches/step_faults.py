@@ -1,6 +1,6 @@
 """Does a step on a real cluster survive a cut connection, a killed PowerShell and a killed hvgui?
 
-    python tests/bench/step_faults.py [--drawn N] [--kinds KIND ...] [--powershell]
+    python tests/bench/searches/step_faults.py [--drawn N] [--kinds KIND ...] [--powershell]
 
 Tries each fault at each point of each kind of step, and then drawn cases with several faults. With --powershell, the
 steps' own scripts run on mocks, and only the points inside a script are tried. The exit code is 1 if a case goes

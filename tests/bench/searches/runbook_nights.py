@@ -1,7 +1,7 @@
 """Does a runbook end in the state that the lab predicts, on every release and after any interruption?
 
-Run by hand: `python tests/bench/runbook_nights.py`, also with `--every 5` or `--first 1`. It needs PowerShell 7. Each
-night runs on the mock cluster once in one go. It is then interrupted after each change, pause and saving of its
+Run by hand: `python tests/bench/searches/runbook_nights.py`, also with `--every 5` or `--first 1`. It needs PowerShell
+7. Each night runs on the mock cluster once in one go. It is then interrupted after each change, pause and saving of its
 progress, and continued. With four nodes, that is done at every fifth of these moments.
 """
 
@@ -13,9 +13,8 @@ import tempfile
 from itertools import product
 from pathlib import Path
 
-from measuring import say
-
 from hvgui.cluster.records.settings import RepairWait
+from tests.bench.measuring import say
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.powershell.program import WHY_NOT
 from tests.harness.runbooks.patch_nights import PatchNight, begin_night, interrupted_nights, wrong_at_the_end

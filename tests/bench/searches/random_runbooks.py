@@ -1,6 +1,6 @@
 """Does a runbook leave the cluster that the lab shows, whatever was done in the lab?
 
-Run by hand: `python tests/bench/random_runbooks.py`, also with `--sequences 20` or `--first 7`. It needs
+Run by hand: `python tests/bench/searches/random_runbooks.py`, also with `--sequences 20` or `--first 7`. It needs
 PowerShell 7. `tests/harness/runbooks/runbook_sequences.py` describes a sequence.
 """
 
@@ -13,10 +13,9 @@ import traceback
 from collections import Counter
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "packaging" / "generators"))
 
-from measuring import say
-
+from tests.bench.measuring import say
 from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.powershell.program import WHY_NOT
 from tests.harness.runbooks.runbook_sequences import everything_to_cover, run_sequence

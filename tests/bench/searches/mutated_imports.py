@@ -1,4 +1,4 @@
-"""Imports thousands of corrupted folders: `python tests/bench/mutated_imports.py [--files 5000] [--seed 1]`.
+"""Imports thousands of corrupted folders: `python tests/bench/searches/mutated_imports.py [--files 5000] [--seed 1]`.
 
 `import_fuzzing` corrupts exports of hvgui and of Hyper-V, and an OVF folder: with flipped bits, false headers that have
 valid checksums, absurd values, paths that leave the folder, XML entities, links, pipes and cycles. A worker process

@@ -18,7 +18,7 @@ from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.simulation.errors import RefusedError
 
-INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
+INVENTORIES = Path(__file__).parents[3] / "data" / "inventories"
 
 
 def titles(lab: Lab, aspect: Aspect) -> list[str]:

@@ -23,7 +23,7 @@ from typing import Any, NamedTuple
 import pytest
 from _pytest.runner import runtestprotocol
 
-TOP = Path(__file__).resolve().parents[2]
+TOP = Path(__file__).resolve().parents[3]
 MAX_CALLS = 200_000
 """A test with more function calls isn't quick. Unlike its time, that is the same on every machine."""
 _ENDLESS_SECONDS = 3.0

@@ -1,7 +1,7 @@
 """Runs many small clusters through random faults, and repairs them. Does every VM run again that wasn't stopped?
 
-Run by hand: `python tests/bench/chaos_runs.py --runs 10000`, or with `--weeks` for weeks instead of hours; also
-`--first 0`, `--processes 2`. Each run uses its number as the seed for its cluster and its faults (`chaos_run`).
+Run by hand: `python tests/bench/searches/chaos_runs.py --runs 10000`, or with `--weeks` for weeks instead of hours;
+also `--first 0`, `--processes 2`. Each run uses its number as the seed for its cluster and its faults (`chaos_run`).
 With `--compare`, the failures of each run are repeated without shortcuts, and must give the same bits.
 """
 

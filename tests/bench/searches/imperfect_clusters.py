@@ -1,10 +1,10 @@
 """Many imperfect clusters through the window: does anything raise an exception?
 
-Run by hand: `python tests/bench/imperfect_clusters.py`, also with `--clusters 200` and `--first 0`. Each cluster is
-drawn from its number (`imperfect_inventories`) and goes through the whole `window_tour`: every tab, every command, the
-four central dialogs and Read again. That takes about 12 s for each. With `--shares 8`, it takes about 4 s: each cluster
-is still opened, checked for every command and read again, but has only one of the four stories, and an eighth of the
-tabs and dialogs.
+Run by hand: `python tests/bench/searches/imperfect_clusters.py`, also with `--clusters 200` and `--first 0`. Each
+cluster is drawn from its number (`imperfect_inventories`) and goes through the whole `window_tour`: every tab, every
+command, the four central dialogs and Read again. That takes about 12 s for each. With `--shares 8`, it takes about 4 s:
+each cluster is still opened, checked for every command and read again, but has only one of the four stories, and an
+eighth of the tabs and dialogs.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ import time
 from collections import Counter
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "packaging" / "generators"))
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 
-from measuring import say
 from PySide6.QtCore import QEvent, qInstallMessageHandler
 from PySide6.QtWidgets import QApplication
 
 from hvgui.gui.shell.application import Application, prepare
+from tests.bench.measuring import say
 from tests.harness.inventories.imperfect_inventories import write_readings
 from tests.harness.strictness.isolation import PrivateHome
 from tests.harness.window.window_tour import Tour

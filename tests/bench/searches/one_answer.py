@@ -1,8 +1,9 @@
 """Does every answer on the failure of a node agree with its simulation, on many generated clusters?
 
-Run by hand: `python tests/bench/one_answer.py`, also with `--clusters 2000` and `--first 0`. Each cluster is drawn from
-its number (`tight_clusters`). Verdicts must agree. Where only the details differ (which VMs stay offline, and where the
-others restart), that is counted. `every_place_agrees.py` compares the places that show a verdict with each other.
+Run by hand: `python tests/bench/searches/one_answer.py`, also with `--clusters 2000` and `--first 0`. Each cluster is
+drawn from its number (`tight_clusters`). Verdicts must agree. Where only the details differ (which VMs stay offline,
+and where the others restart), that is counted. `every_place_agrees.py` compares the places that show a verdict with
+each other.
 """
 
 from __future__ import annotations
@@ -12,8 +13,7 @@ import sys
 import time
 from collections import Counter
 
-from measuring import say
-
+from tests.bench.measuring import say
 from tests.harness.clusters.tight_clusters import disagreements, tight_cluster
 
 

@@ -1,9 +1,9 @@
 """A long walk at random through the window: does anything raise an exception, crash or freeze?
 
-Run by hand: `python tests/bench/random_walk.py`, also with `--actions 20000` and `--seed 0`. The actions are divided
-into walks (`window_walk`) through made-up labs with 0, 1, 2 and 80 VMs, and through imports of imperfect inventories.
-Each walk has the next seed, and the seed selects its lab and its flaws, so `--seed N --actions 250` takes one of them
-again. `--imported` leaves out the made-up labs.
+Run by hand: `python tests/bench/searches/random_walk.py`, also with `--actions 20000` and `--seed 0`. The actions are
+divided into walks (`window_walk`) through made-up labs with 0, 1, 2 and 80 VMs, and through imports of imperfect
+inventories. Each walk has the next seed, and the seed selects its lab and its flaws, so `--seed N --actions 250` takes
+one of them again. `--imported` leaves out the made-up labs.
 """
 
 from __future__ import annotations
@@ -21,15 +21,15 @@ from concurrent.futures.process import BrokenProcessPool, ProcessPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "packaging" / "generators"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "packaging" / "generators"))
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 
-from measuring import say
 from PySide6.QtCore import QEvent, qInstallMessageHandler
 from PySide6.QtWidgets import QApplication
 
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.menus.all_commands import COMMANDS
+from tests.bench.measuring import say
 from tests.harness.strictness.isolation import PrivateHome
 from tests.harness.window.walked_labs import LABS, ImportedLab, WalkedLab
 from tests.harness.window.window_walk import Walk, last_actions

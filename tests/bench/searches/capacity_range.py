@@ -8,8 +8,7 @@ from __future__ import annotations
 import argparse
 from statistics import median
 
-from measuring import say
-
+from tests.bench.measuring import say
 from tests.harness.answers.growth_histories import FRESH, KINDS, TUNING, runway_and_truth
 
 
