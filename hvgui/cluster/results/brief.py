@@ -25,7 +25,7 @@ _LAST_PERIOD = re.compile(r"(?<!\.)\.$")
 
 
 class Remark(msgspec.Struct, frozen=True, gc=False):
-    """One finding below the sentence of an answer."""
+    """One line below the sentence of an answer."""
 
     rating: Rating
     text: str

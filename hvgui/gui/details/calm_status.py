@@ -123,7 +123,7 @@ class CalmStatus(QObject):
         forecast = self.forecast.of(ref)
         status = calm(state, joined(sentence(forecast.verdict), forecast.why), forecast.tone)
         # The line has the color of the verdict. Its details show each remark in its own.
-        return replace(status, summary=joined(calm(state).words, forecast.gist), findings=forecast.remarks)
+        return replace(status, summary=joined(calm(state).words, forecast.gist), remarks=forecast.remarks)
 
 
 def _of_starving(vm: VirtualMachine) -> Status:
@@ -224,13 +224,13 @@ def _with_colon(name: str) -> str:
 
 def _of_troubled(view: ClusterView, title: str, troubled: dict[Ref, Rating]) -> Status:
     """Return a status that lists these objects, with a button that shows the first."""
-    findings = tuple(
+    remarks = tuple(
         Remark(tone, f"{_with_colon(ref_name(view.cluster, ref))} {_state_words(ref, look_of(view.cluster, ref))}.")
         for ref, tone in islice(troubled.items(), _MAX_LISTED_TROUBLES)
     )
     worst = next(iter(troubled))
     show = StatusAction(tr("Show {name}", name=ref_name(view.cluster, worst)), SHOW_OBJECT, (worst,))
-    return calm(title, tone=troubled[worst], actions=(show,), findings=findings)
+    return calm(title, tone=troubled[worst], actions=(show,), remarks=remarks)
 
 
 def _of_events(view: ClusterView) -> Status:
@@ -246,5 +246,5 @@ def _of_events(view: ClusterView) -> Status:
         return NOTHING_TO_SAY
     status = _of_troubled(view, tr("{count} objects need attention", count=f"{len(troubled):,}"), troubled)
     if len(troubled) == 1:
-        return replace(status, title=status.findings[0].text.removesuffix("."), findings=())
+        return replace(status, title=status.remarks[0].text.removesuffix("."), remarks=())
     return status

@@ -45,7 +45,7 @@ from hvgui.gui.details.status import (
     span,
     time_until,
 )
-from hvgui.gui.jobs.finding import JOB_TASK_KINDS, has_job
+from hvgui.gui.jobs.lookup import JOB_TASK_KINDS, has_job
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.balancing import RESOURCES, move_text
@@ -375,7 +375,7 @@ def _of_ended_task(cluster: Cluster, task: Task) -> Status:
     text = _result(task.result, is_counted=is_counted, is_assumed=is_task_assumed(cluster, task))
     if risks := remaining_risks(cluster, (task,)):
         title = tr("{title}: succeeded in the lab", title=title)
-        return Status(title, text, Rating.WARNING, actions=actions, findings=tuple(risks))
+        return Status(title, text, Rating.WARNING, actions=actions, remarks=tuple(risks))
     return Status(tr("{title}: succeeded", title=title), text, tone, actions=actions)
 
 

@@ -36,7 +36,7 @@ from hvgui.gui.details.status import (
     span,
     time_until,
 )
-from hvgui.gui.jobs.finding import latest_drain, rating_of_running
+from hvgui.gui.jobs.lookup import latest_drain, rating_of_running
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.drain_progress import DrainProgress, end_of_work_on
 from hvgui.gui.model.job_clock import job_clock_of
@@ -76,7 +76,7 @@ _STEP_SHARES = {PlanStep.WAITING: 0.0, PlanStep.INSTALLING: 0.3, PlanStep.RESTAR
 """How much of a node's bar is filled when a step begins. The drain fills it up to the installation."""
 
 
-def _drain_findings(cluster: Cluster, drain: DrainProgress) -> tuple[Remark, ...]:
+def _drain_remarks(cluster: Cluster, drain: DrainProgress) -> tuple[Remark, ...]:
     """Return how many VMs have moved, which are moving, and how many clients the remaining ones have."""
     done = tr("{done} of {all} virtual machines have moved.", done=f"{len(drain.moved):,}", all=f"{drain.count:,}")
     moving = _moving_text(cluster, drain.moving)
@@ -175,7 +175,7 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
     progress = DrainProgress(view, nodes)
     names = listed([node.name for node in nodes])
     title = counted(len(nodes), "{names} is draining.", "{names} are draining.", names=names)
-    findings = _drain_findings(view.cluster, progress)
+    remarks = _drain_remarks(view.cluster, progress)
     tone = _tone_of_work(view, progress.moved, ("drain-node",))
     icon = "stairs-down"
     refs = tuple(node_ref(node.id) for node in nodes)
@@ -185,7 +185,7 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
     drain = view.incidents.log.drains.get(nodes[0].id)
     if all(node.quarantined_until_ns is not None for node in nodes):
         title = counted(len(nodes), "{names} is quarantined.", "{names} are quarantined.", names=names)
-        findings = (*findings, *notes(tr("A quarantined node leaves the cluster as soon as it's empty.")))
+        remarks = (*remarks, *notes(tr("A quarantined node leaves the cluster as soon as it's empty.")))
         tone = Rating.BAD
         icon = "lock"
         action = StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs)
@@ -202,7 +202,7 @@ def _draining(view: ClusterView, nodes: list[Node]) -> Status:
         forecast_ns = nanoseconds(measured.forecast.seconds)
         aside = tr("{so_far} so far, forecast {whole}", so_far=span(max(0, so_far_ns)), whole=span(forecast_ns))
     actions = (skip_action(), action, *_drain_graphs(view, nodes))
-    return Status(title, "", tone, icon, aside, steps, actions, end_ns, findings=findings)
+    return Status(title, "", tone, icon, aside, steps, actions, end_ns, remarks=remarks)
 
 
 def _drain_graphs(view: ClusterView, nodes: list[Node]) -> list[StatusAction]:
@@ -218,7 +218,7 @@ class _StepProgress(NamedTuple):
     share: float
     """How much of the bar of its nodes is filled."""
     end_ns: int | None = None
-    findings: tuple[Remark, ...] = ()
+    remarks: tuple[Remark, ...] = ()
     outlook: str = ""
     """A sentence on its end, with the placeholders `{span}` and `{node}`."""
 
@@ -246,7 +246,7 @@ def _of_running_plan(view: ClusterView, node: Node) -> Status:
         steps=steps,
         actions=_plan_buttons(),
         next_ns=step.end_ns,
-        findings=(*notes(joined(_nodes_done_text(cluster), outlook)), *step.findings),
+        remarks=(*notes(joined(_nodes_done_text(cluster), outlook)), *step.remarks),
     )
 
 
@@ -257,16 +257,14 @@ def _progress_of_step(view: ClusterView, node: Node, batch: list[Node]) -> _Step
     if plan.step is PlanStep.DRAINING:
         drain = DrainProgress(view, batch)
         share = drain.moved_share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
-        return _StepProgress(
-            share, drain.drained_ns, _drain_findings(cluster, drain), "The drain ends in about {span}."
-        )
+        return _StepProgress(share, drain.drained_ns, _drain_remarks(cluster, drain), "The drain ends in about {span}.")
     if plan.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         pool = pool_status(view) or Status("", "")
-        return _StepProgress(share, pool.next_ns, (*notes(pool.title), *pool.findings, *notes(pool.text)))
+        return _StepProgress(share, pool.next_ns, (*notes(pool.title), *pool.remarks, *notes(pool.text)))
     if plan.step is PlanStep.RETURNING:
         back = len(cluster.vms_on(node.id))
         text = counted(back, "{count} virtual machine is on it now.", "{count} virtual machines are on it now.")
-        return _StepProgress(share, findings=notes(text))
+        return _StepProgress(share, remarks=notes(text))
     moves = notes(_moves_so_far(view))
     if plan.step is PlanStep.INSTALLING:
         # Each node's own time is drawn by the engine, so Skip ahead goes to the planned end, and then to the latest.
@@ -380,7 +378,7 @@ def failback_result(view: ClusterView, ref: Ref) -> Status | None:
     text = joined(text, lost_connections(view.cluster, lost) if lost else "")
     is_good = failback.first.level is Level.INFORMATION and not has_trouble(troubles) and not lost
     return Status(
-        sentence(title), text, Rating.GOOD if is_good else Rating.WARNING, result_of=failback, findings=troubles
+        sentence(title), text, Rating.GOOD if is_good else Rating.WARNING, result_of=failback, remarks=troubles
     )
 
 
@@ -453,7 +451,7 @@ def _drain_result(view: ClusterView, drain: DrainIncident, took: str) -> Status 
     if not node.has_power:
         title = tr("{name} is turned off. It was drained in {span}.", name=node.name, span=took)
     text = joined(forecast, text or tr("No virtual machine had to be migrated."))
-    return Status(title, text, tone, actions=tuple(actions), result_of=drain, findings=troubles)
+    return Status(title, text, tone, actions=tuple(actions), result_of=drain, remarks=troubles)
 
 
 def _plan_result(view: ClusterView, maintenance: Maintenance, took: str) -> Status:
@@ -467,9 +465,9 @@ def _plan_result(view: ClusterView, maintenance: Maintenance, took: str) -> Stat
         text = tr("The task list has the latest migrations.")
     troubles = remaining_troubles(view, view.cluster.nodes, _AFTER_MAINTENANCE)
     interrupted = (Remark(Rating.WARNING, interruption) for interruption in what_was_interrupted(view.cluster, moves))
-    remarks = (*interrupted, *half_done_nodes(view.cluster), *remaining_risks(view.cluster, moves), *troubles)
-    findings = tuple(sorted(remarks, key=lambda remark: -remark.rating.rank))
-    needs_attention = has_trouble(findings) or had_downtime or any(map(is_noticed, moves))
+    unsorted = (*interrupted, *half_done_nodes(view.cluster), *remaining_risks(view.cluster, moves), *troubles)
+    remarks = tuple(sorted(unsorted, key=lambda remark: -remark.rating.rank))
+    needs_attention = has_trouble(remarks) or had_downtime or any(map(is_noticed, moves))
     if maintenance.ending is WorkEnding.COMPLETED:
         template = "{plan} succeeded in {span}."
         if had_downtime:
@@ -488,4 +486,4 @@ def _plan_result(view: ClusterView, maintenance: Maintenance, took: str) -> Stat
     if plan.release and not UpdateFunctionalLevel().refusals(view.cluster):
         actions.append(StatusAction(tr("Update functional level..."), "cluster.functional-level", refs))
     title = joined(title, _nodes_done_text(view.cluster))
-    return Status(title, text, tone, actions=tuple(actions), result_of=maintenance, findings=findings)
+    return Status(title, text, tone, actions=tuple(actions), result_of=maintenance, remarks=remarks)

@@ -34,7 +34,7 @@ from hvgui.gui.details.status import (
     skip_action,
     span,
 )
-from hvgui.gui.jobs.finding import rating_of_running
+from hvgui.gui.jobs.lookup import rating_of_running
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import is_pending, shows_unmonitored
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
@@ -258,7 +258,7 @@ def _with_quorum(
         rating,
         actions=actions,
         next_ns=_earliest(view, waits),
-        findings=(*notes(texts.effect, rating=rating), *notes(*coming, texts.earlier_failures)),
+        remarks=(*notes(texts.effect, rating=rating), *notes(*coming, texts.earlier_failures)),
     )
     if affected.restarting and texts.recovered_share is not None:
         return replace(status, steps=one_bar(texts.recovered_share))
@@ -472,7 +472,7 @@ def _without_quorum(view: ClusterView, open_repairs: OpenRepairs, texts: _Outage
         Rating.BAD,
         actions=tuple(actions),
         next_ns=_earliest(view, waits),
-        findings=(*effect, *notes(cause, *(wait for wait, _ in waits), texts.earlier_failures)),
+        remarks=(*effect, *notes(cause, *(wait for wait, _ in waits), texts.earlier_failures)),
     )
 
 
@@ -521,7 +521,7 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
         result = replace(result, tone=Rating.GOOD)
     if troubles:
         summary = joined(*(trouble.text for trouble in troubles), result.words)
-        return replace(result, findings=troubles, summary=summary)
+        return replace(result, remarks=troubles, summary=summary)
     return replace(result, text=joined(text, tr("The failure has been resolved.")))
 
 

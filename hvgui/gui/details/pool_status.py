@@ -120,9 +120,9 @@ def _repairing(view: ClusterView, luns: list[LunId], only: LunId | None) -> Stat
         drain = tr("No node can be drained while {why}.", why=why_unhealthy(cluster, luns[0]))
         actions = (*actions, *_repair_buttons(view))[:_MAX_BUTTONS]
     steps = one_bar(repair_share(progress))
-    findings = notes(drain, f"{copied_text(progress)}.")
+    remarks = notes(drain, f"{copied_text(progress)}.")
     return Status(
-        title, "", Rating.IN_PROGRESS, "refresh", aside, steps, actions, _repair_end_ns(view, only), findings=findings
+        title, "", Rating.IN_PROGRESS, "refresh", aside, steps, actions, _repair_end_ns(view, only), remarks=remarks
     )
 
 
@@ -139,8 +139,8 @@ def _rebalancing(view: ClusterView) -> Status | None:
     aside = tr("About {span} left", span=repair_span(progress))
     end_ns = view.time_ns + nanoseconds(progress.seconds_left + 1.0)
     steps = one_bar(repair_share(progress))
-    findings = notes(f"{copied_text(progress)}.", text)
-    return Status(title, "", Rating.IN_PROGRESS, "refresh", aside, steps, (skip_action(),), end_ns, findings=findings)
+    remarks = notes(f"{copied_text(progress)}.", text)
+    return Status(title, "", Rating.IN_PROGRESS, "refresh", aside, steps, (skip_action(),), end_ns, remarks=remarks)
 
 
 def _cause(cluster: Cluster, luns: list[LunId]) -> str:
@@ -188,11 +188,11 @@ def _degraded(view: ClusterView, luns: list[LunId]) -> Status:
         text = tr("The pool retires the drive in {span}, and then starts to rebuild its data.", span=left)
     else:
         text = ""
-    findings = notes(text, tr("No node can be drained until all volumes are healthy."))
+    remarks = notes(text, tr("No node can be drained until all volumes are healthy."))
     actions = _repair_buttons(view)
     if can_skip:
         actions = (skip_action(), *actions)[:_MAX_BUTTONS]
-    return Status(title, "", Rating.WARNING, actions=actions, next_ns=next_ns, findings=findings)
+    return Status(title, "", Rating.WARNING, actions=actions, next_ns=next_ns, remarks=remarks)
 
 
 def _lost_drives(cluster: Cluster) -> list[Drive]:

@@ -85,7 +85,7 @@ class Status(msgspec.Struct, frozen=True):
     """The time of the cluster's next action, if known."""
     result_of: Incident | None = None
     """Set if this is the result of an incident, which stays until it's closed."""
-    findings: tuple[Remark, ...] = ()
+    remarks: tuple[Remark, ...] = ()
     """What needs attention, the worst first, or what goes on."""
     task_ended_ns: int | None = None
     """Set if this is the result of a task."""
@@ -110,10 +110,10 @@ class Status(msgspec.Struct, frozen=True):
 
     @property
     def words(self) -> str:
-        """The title, the text and all findings as one text."""
+        """The title, the text and all remarks as one text."""
         # A calm title often begins with a name, which keeps its spelling.
         title = _with_period(self.title.strip()) if self.is_calm else sentence(self.title)
-        return joined(title, self.text, *(finding.text for finding in self.findings))
+        return joined(title, self.text, *(remark.text for remark in self.remarks))
 
 
 def calm(
@@ -121,10 +121,10 @@ def calm(
     text: str = "",
     tone: Tone = Ink.ACCENT,
     actions: tuple[StatusAction, ...] = (),
-    findings: tuple[Remark, ...] = (),
+    remarks: tuple[Remark, ...] = (),
 ) -> Status:
     """Return the status of an object to which nothing is happening."""
-    return Status(title, text, tone, actions=actions, findings=findings, is_calm=True)
+    return Status(title, text, tone, actions=actions, remarks=remarks, is_calm=True)
 
 
 NOTHING_TO_SAY = calm("")
@@ -132,7 +132,7 @@ NOTHING_TO_SAY = calm("")
 
 
 def notes(*texts: str, rating: Rating = Rating.IN_PROGRESS) -> tuple[Remark, ...]:
-    """Return a finding for each text that isn't empty."""
+    """Return a remark for each text that isn't empty."""
     return tuple(Remark(rating, text) for text in texts if text)
 
 

@@ -17,13 +17,13 @@ from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, discard, enable_unless, hbox, push_button, selectable, vbox
-from hvgui.gui.widgets.finding_list import FindingLine, FindingList
+from hvgui.gui.widgets.remark_list import RemarkLine, RemarkList
 
 _BAR_HEIGHT = 6
 _GAP = 4
 _GAP_BELOW_TEXT = 3
 _GAP_AFTER_TEXT = 8
-_FINDINGS_AT_FIRST = 8
+_REMARKS_AT_FIRST = 8
 
 
 class StepMeter(QWidget):
@@ -114,14 +114,14 @@ class StatusDetails(QFrame):
         self._line = line
         self._title = selectable(WrappedLabel(parent=self, role="strong", name="status title"))
         self._text = selectable(WrappedLabel(parent=self, name="status explanation"))
-        self.findings = FindingList("", "status findings")
-        self.findings.show_at_first(_FINDINGS_AT_FIRST)
+        self.remarks = RemarkList("", "status findings")
+        self.remarks.show_at_first(_REMARKS_AT_FIRST)
         self.steps = StepMeter(self)
         self.steps.hide()
         self.buttons: list[QPushButton] = []
         self._actions: tuple[StatusAction, ...] = ()
         self._rows: list[QWidget] = []
-        self._column = vbox(self._title, self._text, self.findings, self.steps, margins=12, spacing=8)
+        self._column = vbox(self._title, self._text, self.remarks, self.steps, margins=12, spacing=8)
         self.setLayout(self._column)
 
     def show_status(self, status: Status, actions: tuple[StatusAction, ...], why_disabled: str) -> None:
@@ -130,9 +130,9 @@ class StatusDetails(QFrame):
         self._text.setText(status.text)
         self._text.setVisible(bool(status.text))
         # A row is identified by its place, because a countdown changes its text every second.
-        lines = [FindingLine(index, finding.rating, finding.text) for index, finding in enumerate(status.findings)]
-        self.findings.show_lines(lines, is_new=True)
-        self.findings.setVisible(bool(lines))
+        lines = [RemarkLine(index, remark.rating, remark.text) for index, remark in enumerate(status.remarks)]
+        self.remarks.show_lines(lines, is_new=True)
+        self.remarks.setVisible(bool(lines))
         self.steps.show_steps(status.steps)
         if actions != self._actions:
             self._show_actions(actions)

@@ -24,8 +24,8 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.jobs.backend import Backend
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.finding import JOB_OBJECT_NAME, jobs_in
 from hvgui.gui.jobs.lab_backend import LabBackend
+from hvgui.gui.jobs.lookup import JOB_OBJECT_NAME, jobs_in
 from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart

@@ -9,7 +9,7 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.finding import JOB_TASK_KINDS, jobs_in
+from hvgui.gui.jobs.lookup import JOB_TASK_KINDS, jobs_in
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.drain_progress import DrainProgress
 from hvgui.gui.model.job_clock import job_clock_of

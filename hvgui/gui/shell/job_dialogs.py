@@ -43,8 +43,8 @@ from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.memory import dialog as memory
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.finding import job_with_task, latest_work_on
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.lookup import job_with_task, latest_work_on
 from hvgui.gui.model.bridge import Bridge
 
 DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {

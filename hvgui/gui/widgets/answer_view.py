@@ -1,4 +1,4 @@
-"""The layout of every answer: a colored band, a picture, three findings, and links for reasons and assumptions."""
+"""The layout of every answer: a colored band, a picture, three remarks, and links for reasons and assumptions."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, hbox, link_button, selectable, show_first, spring, vbox
-from hvgui.gui.widgets.finding_list import FindingList, lines_of
 from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.remark_list import RemarkList, lines_of
 
 MAX_LINES = 9
 """Findings and details that need more lines of text scroll, so that they never push buttons off the screen."""
 
 _LINK_GAP = 24
-_MIN_FINDINGS_LINES = 3
-"""So much stays for the findings where the picture lacks room too."""
+_MIN_REMARKS_LINES = 3
+"""So much stays for the remarks where the picture lacks room too."""
 
 
 class FittedArea(ScrollArea):
@@ -110,7 +110,7 @@ class DetailLinks(QWidget):
         return super().event(event)
 
     def _width_of_others(self) -> int:
-        """Return the room that is taken by what the owner has added to the row, such as the link to more findings."""
+        """Return the room that is taken by what the owner has added to the row, such as the link to more remarks."""
         children = self.findChildren(QWidget, options=Qt.FindChildOption.FindDirectChildrenOnly)
         others = (child for child in children if self.row.indexOf(child) >= 0 and not child.isHidden())
         return sum(_LINK_GAP + other.sizeHint().width() for other in others)
@@ -164,7 +164,7 @@ def _as_list(detail: Detail) -> str:
 
 
 class AnswerView(QWidget):
-    """The widget for a `Brief`: a band with its sentence and figures, a picture, findings and links to details.
+    """The widget for a `Brief`: a band with its sentence and figures, a picture, remarks and links to details.
 
     `name` is the object name of the sentence.
     """
@@ -180,20 +180,20 @@ class AnswerView(QWidget):
         self._is_steady = False
         self._picture = picture
         self._min_picture_height: Callable[[], int] | None = None
-        self._min_findings_count = 0
+        self._min_remarks_count = 0
         self.banner = MessageBanner(self, name)
         self.outcome = self.banner.outcome
-        self.findings = FindingList("", f"{name} findings")
-        self._findings_area = FittedArea(self.findings, self, max_lines)
-        self._findings_area.hide()
+        self.remarks = RemarkList("", f"{name} findings")
+        self._remarks_area = FittedArea(self.remarks, self, max_lines)
+        self._remarks_area.hide()
         self.details = DetailLinks(self)
         # Outside the area that scrolls, in one row with the other links.
-        self.details.row.insertWidget(0, self.findings.more)
-        self.findings.more.hide()
-        self.findings.rearranged.connect(self._findings_area.fit)
+        self.details.row.insertWidget(0, self.remarks.more)
+        self.remarks.more.hide()
+        self.remarks.rearranged.connect(self._remarks_area.fit)
         middle = (spring(),) if picture is None else ()
         above = () if picture is None else ((picture, 1),)
-        self.column = vbox(self.banner, *above, self._findings_area, self.details, *middle, margins=0, spacing=10)
+        self.column = vbox(self.banner, *above, self._remarks_area, self.details, *middle, margins=0, spacing=10)
         self.setLayout(self.column)
 
     def add_below_outcome(self, line: QWidget) -> None:
@@ -205,38 +205,38 @@ class AnswerView(QWidget):
         self._is_steady = True
         self.banner.keep_steady()
         self.column.setSpacing(6)
-        # This link comes and goes with the findings, so it must not push the others aside.
-        self.details.row.removeWidget(self.findings.more)
-        self.details.row.addWidget(self.findings.more)
+        # This link comes and goes with the remarks, so it must not push the others aside.
+        self.details.row.removeWidget(self.remarks.more)
+        self.details.row.addWidget(self.remarks.more)
 
     def keep_room_for_picture(self, min_height: Callable[[], int], *, can_shrink: bool = False) -> None:
-        """Put findings behind their link before they leave the picture less than this. Once opened, they scroll.
+        """Put remarks behind their link before they leave the picture less than this. Once opened, they scroll.
 
-        `can_shrink`: with less, the picture is smaller but whole, so the worst finding always stays.
+        `can_shrink`: with less, the picture is smaller but whole, so the worst remark always stays.
         """
         self._min_picture_height = min_height
-        self._min_findings_count = 1 if can_shrink else 0
-        self.findings.rearranged.connect(self._limit_findings)
+        self._min_remarks_count = 1 if can_shrink else 0
+        self.remarks.rearranged.connect(self._limit_remarks)
 
-    def _limit_findings(self) -> None:
+    def _limit_remarks(self) -> None:
         if self._picture is None or self._min_picture_height is None:
             return
-        area = self._findings_area
+        area = self._remarks_area
         area.max_height = None
         if self._picture.isVisible() and area.isVisible():
             self.column.activate()
             spare_height = self._picture.height() + area.height() - self._min_picture_height()
             line_height = self.fontMetrics().lineSpacing()
             room = QSize(area.width(), min(spare_height, area.max_lines * line_height))
-            self.findings.fit_into(room, self._min_findings_count)
-            if self.findings.shows_all:
-                area.max_height = max(spare_height, _MIN_FINDINGS_LINES * line_height)
+            self.remarks.fit_into(room, self._min_remarks_count)
+            if self.remarks.shows_all:
+                area.max_height = max(spare_height, _MIN_REMARKS_LINES * line_height)
         area.fit()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Let the parent ask again: wrapped text only knows its height once it has its width."""
         super().resizeEvent(event)
-        self._limit_findings()
+        self._limit_remarks()
         if event.oldSize().width() != event.size().width():
             QCoreApplication.postEvent(self, QEvent(QEvent.Type.LayoutRequest))
 
@@ -244,13 +244,13 @@ class AnswerView(QWidget):
         """Pass a new height on to the parent's layout."""
         is_handled = super().event(event)
         if event.type() is QEvent.Type.LayoutRequest:
-            self._limit_findings()
+            self._limit_remarks()
             self.updateGeometry()
         return is_handled
 
     @property
     def text(self) -> str:
-        """The sentence, all findings and then the figures, a line each."""
+        """The sentence, all remarks and then the figures, a line each."""
         return f"{self.brief.text}\n{self.brief.figures_text}" if self.brief.figures else self.brief.text
 
     def show_brief(self, brief: Brief) -> None:
@@ -261,8 +261,8 @@ class AnswerView(QWidget):
         self.banner.setVisible(self._is_steady or bool(brief.sentence))
         # In most frames of a running job, only the figures change.
         if brief.remarks != before.remarks:
-            self._findings_area.setVisible(bool(brief.remarks))
-            self.findings.show_lines(lines_of(brief.remarks), is_new=True)
+            self._remarks_area.setVisible(bool(brief.remarks))
+            self.remarks.show_lines(lines_of(brief.remarks), is_new=True)
         if brief.details != before.details:
             self.details.show_details(brief.details)
         self.changed.emit()

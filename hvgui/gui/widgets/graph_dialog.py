@@ -33,7 +33,7 @@ _LINES_IN_A_FORM = 16
 
 
 class PictureArea(ScrollArea):
-    """Scrolls a picture if findings or details leave it too little room. Otherwise the dialog would grow."""
+    """Scrolls a picture if remarks or details leave it too little room. Otherwise the dialog would grow."""
 
     def __init__(self, picture: QWidget | None = None) -> None:
         super().__init__()
@@ -108,7 +108,7 @@ class GraphDialog(SecondaryWindow):
         shrink_to_screen(self)
 
     def keep_room_for(self, graph: QWidget, picture_height: Callable[[], int]) -> None:
-        """Keep the main graph large, and the picture that has it whole. Fewer findings are shown instead."""
+        """Keep the main graph large, and the picture that has it whole. Fewer remarks are shown instead."""
         graph.setMinimumHeight(_MIN_GRAPH_HEIGHT)
         self.answer.keep_room_for_picture(picture_height)
 

@@ -75,7 +75,7 @@ def test_green_line_leaves_the_failure_and_an_amber_remark_to_its_details(office
 
     status = calm.of(vm_ref(vm.id))
 
-    assert (status.tone, status.findings) == (Rating.GOOD, (remark,))
+    assert (status.tone, status.remarks) == (Rating.GOOD, (remark,))
     assert status.summary == f"{vm.name} is running. It can fail over."
     assert status.text == "The VM restarts. 4 connections are lost."
 

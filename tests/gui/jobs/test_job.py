@@ -14,8 +14,8 @@ from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.button_states import button_states_of
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.finding import job_with_task
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.lookup import job_with_task
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.model.bridge import Bridge

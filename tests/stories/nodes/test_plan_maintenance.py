@@ -25,8 +25,8 @@ from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.nodes.maintenance.other_choices import OTHER_CHOICES
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.widgets.finding_list import FindingLine, FindingList
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.gui.widgets.remark_list import RemarkLine, RemarkList
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.lab.maintenance.planning import Planner
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
@@ -289,9 +289,9 @@ def test_every_choice_is_visible_in_the_form() -> None:
 
 
 def test_more_than_twelve_findings_are_shown_on_request(qtbot: QtBot) -> None:
-    findings = FindingList("What to know", "findings")
+    findings = RemarkList("What to know", "findings")
     qtbot.addWidget(findings)
-    lines = [FindingLine(number, Rating.WARNING, f"Finding {number}.") for number in range(20)]
+    lines = [RemarkLine(number, Rating.WARNING, f"Finding {number}.") for number in range(20)]
     with qtbot.waitSignal(findings.rearranged):
         findings.show_lines(lines, is_new=True)
     assert ([row.line for row in findings.rows], findings.more.text()) == (lines[:3], "17 more")
@@ -372,10 +372,10 @@ def test_rehearsal_that_stops_a_vm_does_not_end_with_reassurance(qtbot: QtBot, f
 
 
 def test_findings_keep_their_places_under_the_pointer(qtbot: QtBot) -> None:
-    findings = FindingList("What to know", "findings")
+    findings = RemarkList("What to know", "findings")
     qtbot.addWidget(findings)
     way = WayOut("Leave out a&b", MaintenanceChoices())
-    note, worse = FindingLine(1, Rating.WARNING, "note", (way,)), FindingLine(2, Rating.BAD, "worse")
+    note, worse = RemarkLine(1, Rating.WARNING, "note", (way,)), RemarkLine(2, Rating.BAD, "worse")
     findings.show_lines([note], is_new=True)
     findings.setAttribute(Qt.WidgetAttribute.WA_UnderMouse)
     findings.show_lines([worse, note], is_new=False)

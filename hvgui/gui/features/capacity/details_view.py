@@ -8,9 +8,9 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 from hvgui.cluster.results.brief import Brief, Detail
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, ScrollArea, WrappedLabel, discard, selectable, spring, vbox, with_name
-from hvgui.gui.widgets.finding_list import FindingList, lines_of
+from hvgui.gui.widgets.remark_list import RemarkList, lines_of
 
-_FINDINGS_AT_FIRST = 5
+_REMARKS_AT_FIRST = 5
 
 
 class DetailsView(ScrollArea):
@@ -24,17 +24,17 @@ class DetailsView(ScrollArea):
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)
         self._shown = Brief("")
         self._labels: list[QWidget] = []
-        self.findings = FindingList("", "capacity findings")
-        self.findings.show_at_first(_FINDINGS_AT_FIRST)
+        self.remarks = RemarkList("", "capacity findings")
+        self.remarks.show_at_first(_REMARKS_AT_FIRST)
         self._sections = vbox(spacing=2)
         sheet = QWidget(self.viewport())
-        sheet.setLayout(vbox(self.findings, self._sections, spring(), margins=(2, 0, 8, 0), spacing=0))
+        sheet.setLayout(vbox(self.remarks, self._sections, spring(), margins=(2, 0, 8, 0), spacing=0))
         self.set_content(sheet)
 
     def show_brief(self, brief: Brief) -> None:
         """Show those of another answer."""
         if brief.remarks != self._shown.remarks:
-            self.findings.show_lines(lines_of(brief.remarks), is_new=True)
+            self.remarks.show_lines(lines_of(brief.remarks), is_new=True)
         if brief.details != self._shown.details:
             discard(*self._labels)
             self._labels = [label for detail in brief.details for label in _labels_of(detail)]

@@ -147,7 +147,7 @@ class CapacityPage(QWidget):
         options = self.options
         stops: list[QWidget] = [self._tab_bar, self._question_link, *panel.buttons.values()]
         stops += [panel.resources, panel.add_readings, panel.chart, panel.bars]
-        stops += [panel.details, panel.details.findings.more]
+        stops += [panel.details, panel.details.remarks.more]
         stops += [options.table, *options.table.links, *options.links]
         for stop, following in pairwise(stops):
             QWidget.setTabOrder(stop, following)

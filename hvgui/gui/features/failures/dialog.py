@@ -72,7 +72,7 @@ class FailureDialog(JobDialog[FailureJob]):
         self.form = form
         self._view = view
         self._outage_answer: tuple[object, OutageAnswer] | None = None
-        self.answer.findings.show_at_first(1)  # The picture and the chart need the room.
+        self.answer.remarks.show_at_first(1)  # The picture and the chart need the room.
         self.account_link = link_button(tr("What happened, and what would have helped"), "account", self._show_account)
         self.answer.details.row.insertWidget(0, self.account_link)
         self.account_link.hide()

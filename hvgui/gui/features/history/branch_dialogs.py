@@ -35,11 +35,11 @@ from hvgui.gui.widgets.controls import (
     push_button,
     vbox,
 )
-from hvgui.gui.widgets.finding_list import FindingList, lines_of
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.lists import listing, tree_listing
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.gui.widgets.remark_list import RemarkList, lines_of
 
 if TYPE_CHECKING:
     from hvgui.gui.model.undo import UndoController
@@ -266,7 +266,7 @@ class ComparisonView(QWidget):
         self.heading = WrappedLabel(parent=self, name="comparison words")
         self.table = listing("comparison table", tr("Differences"), (), self, widths=None)
         self.table.setAlternatingRowColors(True)
-        self.verdicts = FindingList("", "branch verdicts")
+        self.verdicts = RemarkList("", "branch verdicts")
         self._copy = push_button(tr("Copy"), "copy comparison", self.copy, self)
         top = hbox((self.heading, 1), self._copy)
         self.setLayout(vbox(top, self.verdicts, (self.table, 1), margins=(0, 6, 0, 0)))

@@ -10,8 +10,8 @@ from hvgui.exchange.tables.host_as_cluster import host_as_cluster
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.finding_list import FindingRow, lines_of
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.gui.widgets.remark_list import RemarkRow, lines_of
 
 _WIDTH = 640
 
@@ -43,7 +43,7 @@ def try_as_cluster(context: CommandContext) -> QuestionDialog | None:
     )
     width = round(_WIDTH * text_scale(question))
     for line in lines_of(tried.remarks):
-        row = FindingRow(question, is_ruled=False)
+        row = RemarkRow(question, is_ruled=False)
         # Wrapped text takes its height from its width, so it gets that first.
         row.resize(width, row.height())
         row.height_at(width)

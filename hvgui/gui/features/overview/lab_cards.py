@@ -17,7 +17,7 @@ from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.picture import ClusterPicture
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.overview.drops import DropOffers
-from hvgui.gui.jobs.finding import jobs_in
+from hvgui.gui.jobs.lookup import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.live_query import LiveQuery

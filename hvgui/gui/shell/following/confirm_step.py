@@ -28,10 +28,10 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import Label, WrappedLabel, progress_bar, vbox
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
-from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.guess_line import without_wide_range
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.cautions import before_a_step, no_better_than_afterward
@@ -115,7 +115,7 @@ class ConfirmStep(QuestionDialog):
 
     def _make_facts(self) -> QWidget:
         facts = QWidget(self)
-        lines = [FindingRow(facts, is_ruled=False) for _ in range(5)]
+        lines = [RemarkRow(facts, is_ruled=False) for _ in range(5)]
         self.change, self.checked, self.afterward, self.peak, self.way_back = lines
         template = "This runs as {user} on this computer. Cluster cmdlets also get -Cluster."
         if self._is_practice:
@@ -192,11 +192,11 @@ class ConfirmStep(QuestionDialog):
         self.answer.column.activate()
         self.answer.show_brief(_brief_of(proposal, self._bridge))
         self.change.setVisible(bool(proposal.change))
-        self.change.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.change))
+        self.change.show_line(RemarkLine(None, Rating.IN_PROGRESS, proposal.change))
         self._show_afterward(proposal.afterward)
         self.checked.show()
         self.way_back.show()
-        self.way_back.show_line(FindingLine(None, Rating.IN_PROGRESS, proposal.way_back))
+        self.way_back.show_line(RemarkLine(None, Rating.IN_PROGRESS, proposal.way_back))
         self._show_age()
         commands = proposal.shown_commands
         self.code.show_commands(commands, proposal.all_pasted)
@@ -222,7 +222,7 @@ class ConfirmStep(QuestionDialog):
         if self.proposal is not None:
             age = age_text(self._bridge.present_ns - self._checked_ns)
             sentence = tr("Checked {age} ago: {facts}", age=age, facts=self.proposal.checked)
-            self.checked.show_line(FindingLine(None, Rating.GOOD, sentence))
+            self.checked.show_line(RemarkLine(None, Rating.GOOD, sentence))
 
     def _show_if_refused(self, answer: Future[StepProposal] | Future[str]) -> bool:
         """Show why the gate has refused, and return whether it has."""
@@ -300,8 +300,8 @@ class ConfirmStep(QuestionDialog):
         super().done(result)
 
 
-def _line_of(rating: Rating, text: str) -> FindingLine:
-    return FindingLine(None, before_a_step(rating), text, drawing="help" if rating is Rating.UNKNOWN else "")
+def _line_of(rating: Rating, text: str) -> RemarkLine:
+    return RemarkLine(None, before_a_step(rating), text, drawing="help" if rating is Rating.UNKNOWN else "")
 
 
 def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:

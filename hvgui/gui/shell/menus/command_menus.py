@@ -23,7 +23,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.commands.availability import missing_feature_reason
 from hvgui.gui.commands.command import Command, MenuEntry, chosen
-from hvgui.gui.jobs.finding import JOB_TASK_KINDS
+from hvgui.gui.jobs.lookup import JOB_TASK_KINDS
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID

@@ -135,7 +135,7 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     assert "is down. 10 clients are cut off." in story.on(vm_ref(0))
     assert story.on(node_ref(1)) == story.on(vm_ref(6)) == "", "The failure doesn't affect them."
     story.press("status more")
-    assert [row.line.text[:17] for row in story.line.details.findings.rows] == [
+    assert [row.line.text[:17] for row in story.line.details.remarks.rows] == [
         "Its 6 VMs are dow",
         "The cluster waits",
     ]

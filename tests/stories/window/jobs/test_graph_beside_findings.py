@@ -46,7 +46,7 @@ def test_graph_keeps_its_height_when_findings_need_more_room(qtbot, furnished, m
     run_command(app, command)
     dialog = visible_widget(app, JobDialog)
     qtbot.wait_for_answers()
-    findings = dialog.answer.findings
+    findings = dialog.answer.remarks
     graph = GRAPHS[command](dialog.graphs)
 
     def assert_nothing_is_cut():

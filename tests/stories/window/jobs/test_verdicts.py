@@ -28,7 +28,7 @@ def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, fu
     page = visible_widget(app, DrainDialog)
     said = page.answer
     qtbot.waitUntil(lambda: bool(said.brief.figures))
-    shown = "\n".join((said.brief.sentence, *(row.line.text for row in said.findings.rows)))
+    shown = "\n".join((said.brief.sentence, *(row.line.text for row in said.remarks.rows)))
     assert "HOST2 will be low on memory: its VMs will use 752 GB of the 752 GB" in shown
     assert "DC01 and DC02 will run together on HOST2" in shown
     assert said.banner.property("tone") == "warning"

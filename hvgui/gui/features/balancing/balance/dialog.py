@@ -26,7 +26,7 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.export import copy_picture
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_row import show_button_state
-from hvgui.gui.jobs.finding import jobs_in
+from hvgui.gui.jobs.lookup import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView

@@ -90,7 +90,7 @@ class WhatIfPanel(ScrollArea):
         self.answer.setAccessibleName(tr("What if"))
         self.answer.column.setSpacing(6)
         links = self.answer.details.row
-        links.insertWidget(links.indexOf(self.answer.findings.more) + 1, self.picture.switch)
+        links.insertWidget(links.indexOf(self.answer.remarks.more) + 1, self.picture.switch)
         links.addWidget(self.picture.nodes.key, 1)
         # With the list of tasks open, a small window has too little height for the picture and the remarks.
         self.set_content(self.answer)
@@ -116,7 +116,7 @@ class WhatIfPanel(ScrollArea):
     def tab_stops(self) -> list[QWidget]:
         """Its controls in the order of the Tab key."""
         pictures = (self.picture.nodes.cards, self.picture.list)
-        links = (self.answer.findings.more, self.picture.switch, *self.answer.details.links)
+        links = (self.answer.remarks.more, self.picture.switch, *self.answer.details.links)
         return [*self.controls.tab_stops, self.next_step, *pictures, *links]
 
     # What the user chooses

@@ -1,4 +1,4 @@
-"""The answer of the Migrate dialog in each phase: which sentence is due, its findings, and its links."""
+"""The answer of the Migrate dialog in each phase: which sentence is due, its remarks, and its links."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ from hvgui.gui.widgets.step_list import ListedStep
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import vm_name
 
-_MAX_FINDINGS = 50
+_MAX_REMARKS = 50
 _PROCESSOR_UNKNOWN = "processor-unknown"
 
 
@@ -73,18 +73,18 @@ def _as_measured(job: MigrateJob) -> Brief:
 def _before(job: MigrateJob) -> Brief:
     if job.is_for_several and not job.due_count:
         return Brief(tr("All of these VMs are already on that node. Select another one."), NEUTRAL)
-    problems = tuple(islice(_problems(job), _MAX_FINDINGS))
+    problems = tuple(islice(_problems(job), _MAX_REMARKS))
     if problems and not job.draft.requests:
         return brief_of("", Rating.UNKNOWN, remarks_of(blockers(problems), Assessment()))
-    findings = [*remarks_of(problems, _consequences(job)), *_doubts(job)]
-    brief = with_remarks(_forecast(job), findings)
+    remarks = [*remarks_of(problems, _consequences(job)), *_doubts(job)]
+    brief = with_remarks(_forecast(job), remarks)
     if brief.rating is Rating.GOOD:
         return _unless_capacity_is_unchecked(job, brief)
     return _with_effect_of_remedy(job, brief)
 
 
 def _problems(job: MigrateJob) -> Iterator[Problem]:
-    """Yield those of the VMs that can't migrate first, so that the limit on findings never hides a refusal."""
+    """Yield those of the VMs that can't migrate first, so that the limit on remarks never hides a refusal."""
     plans = [plan for plan in job.draft.troubled_plans if not (plan.is_there and job.is_for_several)]
     # An unknown processor is reported once for each pair of nodes, or its copies would crowd out the graph.
     doubted = (plan for plan in plans if any(problem.code == _PROCESSOR_UNKNOWN for problem in plan.problems))
@@ -213,7 +213,7 @@ def _with_unread_facts(job: MigrateJob, brief: Brief) -> Brief:
     moved = {part.vm for part in job.parts if part.phase is JobPhase.DONE}
     plans = (plan for plan in job.draft.troubled_plans if plan.vm in moved)
     unread = (problem for plan in plans for problem in plan.problems if problem.code == "not-read")
-    return with_remarks(brief, remarks_of(tuple(islice(unread, _MAX_FINDINGS)), Assessment()))
+    return with_remarks(brief, remarks_of(tuple(islice(unread, _MAX_REMARKS)), Assessment()))
 
 
 def _of_one_sent(job: MigrateJob) -> Brief:
@@ -277,7 +277,7 @@ def _of_several_sent(job: MigrateJob) -> Brief:
     names = {part.vm: part.vm_name for part in job.parts}
     if job.phase.is_over:
         return with_remarks(sentences.several_after(ended_tasks, job.due_count, names.__getitem__), refusals)
-    # A finding for each Cancel would shift the lanes under the pointer.
+    # A remark for each Cancel would shift the lanes under the pointer.
     uncanceled = [task for task in ended_tasks if task.state is not TaskState.CANCELLED]
     troubles = sentences.troubles_so_far(uncanceled, names.__getitem__)
     return with_remarks(_progress_of_several(job), (*refusals, *troubles))

@@ -52,7 +52,7 @@ def _forecast_blackout_text(
 
 
 def with_remarks(brief: Brief, remarks: Iterable[Remark]) -> Brief:
-    """Return the answer with more findings. Good news that gives way to one of them joins the gray line."""
+    """Return the answer with more remarks. Good news that gives way to one of them joins the gray line."""
     longer = extended(replace(brief, outcome=""), remarks)
     return replace(longer, outcome=f"{longer.outcome} {brief.outcome}".strip())
 
@@ -150,7 +150,7 @@ def verdict_after(task: Task, vm: str, node: str, *, is_counted: bool = True) ->
     answer = Brief(headline, rating_of(task), outcome=outcome, figures=tuple(figures))
     answer = with_remarks(answer, _past_losses(result, task.kind, is_counted=is_counted))
     if result.connections_lost:
-        # That is worse than being noticed. A finding that adds their number stays.
+        # That is worse than being noticed. A remark that adds their number stays.
         headline = tr("Clients lost their connections")
         remarks = tuple(remark for remark in answer.remarks if remark.text != as_sentence(headline))
         return replace(answer, sentence=headline, remarks=remarks)

@@ -36,7 +36,7 @@ from hvgui.gui.features.nodes.maintenance.transcript import TranscriptView, is_f
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.finding import job_with_task
+from hvgui.gui.jobs.lookup import job_with_task
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView

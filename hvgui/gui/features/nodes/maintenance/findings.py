@@ -9,7 +9,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.features.nodes.maintenance.fixes import ways_with_fixes
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.finding_list import FindingLine
+from hvgui.gui.widgets.remark_list import RemarkLine
 from hvgui.requests.health.report import HealthFinding
 
 _MAX_NAMES = 30
@@ -17,7 +17,7 @@ _MAX_NAMES = 30
 
 def finding_lines(
     forecast: MaintenanceForecast, health: Sequence[HealthFinding] = (), *, is_busy: bool
-) -> list[FindingLine]:
+) -> list[RemarkLine]:
     """Return what to know, and a last line on what isn't known. `health`: findings whose fixes are offered."""
     names = {}
     if any(len(finding.vms) > 1 for finding in forecast.findings):
@@ -29,17 +29,17 @@ def finding_lines(
             tip = list_names([names[vm] for vm in finding.vms if vm in names], _MAX_NAMES)
         ways = ways_with_fixes(finding, forecast.choices, health)
         key = (finding.kind, finding.subject, finding.nodes)
-        lines.append(FindingLine(key, finding.rating, finding.text, ways, tip=tip))
+        lines.append(RemarkLine(key, finding.rating, finding.text, ways, tip=tip))
     if Stage.RISKS not in forecast.stages:
         text = tr("What happens if a node fails isn't known yet.") if is_busy else tr("Failures weren't simulated.")
-        lines.append(FindingLine("unknown", Rating.UNKNOWN, text))
+        lines.append(RemarkLine("unknown", Rating.UNKNOWN, text))
     return lines
 
 
-def shortcut_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[FindingLine]:
+def shortcut_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[RemarkLine]:
     """Return what would make the night shorter, or why there is nothing."""
     lines = [
-        FindingLine(shortcut.way.label, Rating.GOOD, shortcut.text, (shortcut.way,), "clock")
+        RemarkLine(shortcut.way.label, Rating.GOOD, shortcut.text, (shortcut.way,), "clock")
         for shortcut in forecast.shortcuts
     ]
     if forecast.tried_in_vain:
@@ -57,5 +57,5 @@ def shortcut_lines(forecast: MaintenanceForecast, *, is_busy: bool) -> list[Find
     return [_no_shortcut(Rating.UNKNOWN, text)]
 
 
-def _no_shortcut(rating: Rating, text: str) -> FindingLine:
-    return FindingLine("no shortcut", rating, text, is_muted=True)
+def _no_shortcut(rating: Rating, text: str) -> RemarkLine:
+    return RemarkLine("no shortcut", rating, text, is_muted=True)

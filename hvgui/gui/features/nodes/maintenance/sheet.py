@@ -16,8 +16,8 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, hbox, link_button, progress_bar, spring, vbox
-from hvgui.gui.widgets.finding_list import FindingList
 from hvgui.gui.widgets.graph_dialog import PictureArea
+from hvgui.gui.widgets.remark_list import RemarkList
 from hvgui.requests.health.report import HealthFinding
 
 _PER_MILLE = 1000
@@ -40,8 +40,8 @@ class NightSheet(QWidget):
         self._shown_planning: object = None
         self.picture = JobPicture(cluster_view, "cluster picture")
         self.chart = MaintenanceChart()
-        self.findings = FindingList(tr("What to know"), "findings")
-        self.shortcuts = FindingList(tr("Make it shorter"), "shortcuts")
+        self.findings = RemarkList(tr("What to know"), "findings")
+        self.shortcuts = RemarkList(tr("Make it shorter"), "shortcuts")
         self.accuracy = _link("accuracy")
         results = QWidget()
         parts = (self.chart, self.findings, self.shortcuts, hbox(self.accuracy, spring()), spring())
@@ -68,7 +68,7 @@ class NightSheet(QWidget):
         row.setLayout(hbox(*links, (self.activity, 1), self.bar, self.stop, self.again, margins=0, spacing=12))
         return row
 
-    def _scroll_to(self, part: FindingList) -> None:
+    def _scroll_to(self, part: RemarkList) -> None:
         self._area.verticalScrollBar().setValue(part.y())
         buttons = [button for row in part.rows for button in row.buttons]
         if buttons:

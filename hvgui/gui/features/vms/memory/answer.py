@@ -86,7 +86,7 @@ def _while_drafting(outlook: MemoryOutlook) -> Brief:
 def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> Brief:
     """Return the answer with one quiet line, and the rest behind a link. `news` is told before a good reason."""
     verdicts = _verdicts(outlook)
-    brief = _with_all_findings(outlook, verdicts, warnings)
+    brief = _with_all_remarks(outlook, verdicts, warnings)
     lines = [brief.outcome]
     for verdict in verdicts.values():
         if not isinstance(verdict, MemoryVerdict):
@@ -123,7 +123,7 @@ def _new_maximum_above_node(outlook: MemoryOutlook) -> str:
 def _led_by_restart(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
     """The interruption is certain, so it comes before any warning. Only a change that fails is worse."""
     verdicts = _verdicts(outlook)
-    brief = _with_all_findings(outlook, verdicts, warnings)
+    brief = _with_all_remarks(outlook, verdicts, warnings)
     headline, effect = _restart_lines(outlook)
     if _restart_fails(outlook):
         return replace(brief, outcome=f"{as_sentence(headline)} {effect}".strip())
@@ -150,7 +150,7 @@ def _verdicts(outlook: MemoryOutlook) -> dict[VmId, Remark]:
     return {vm.id: _verdict_on(outlook, vm) for vm in outlook.judged_vms}
 
 
-def _with_all_findings(outlook: MemoryOutlook, verdicts: dict[VmId, Remark], warnings: list[Remark]) -> Brief:
+def _with_all_remarks(outlook: MemoryOutlook, verdicts: dict[VmId, Remark], warnings: list[Remark]) -> Brief:
     """Return whether the VMs get what they need, together with the warnings of their checks."""
     lead = verdicts[outlook.shown_vm.id]
     reasons = [verdict for verdict in verdicts.values() if verdict.rating.is_trouble]

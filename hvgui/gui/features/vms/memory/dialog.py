@@ -14,7 +14,7 @@ from hvgui.gui.features.vms.memory.graphs import MemoryGraphs
 from hvgui.gui.features.vms.memory.job import RESTART_TEXT, MemoryJob
 from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.finding import jobs_in
+from hvgui.gui.jobs.lookup import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.graph_dialog import PictureArea, unscrolled_height

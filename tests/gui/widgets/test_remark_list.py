@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
+from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow
 
 
 class _Way(NamedTuple):
@@ -19,8 +19,8 @@ class _Way(NamedTuple):
 def test_way_out_with_a_date_is_not_cut_off(qtbot: QtBot) -> None:
     parent, way = QWidget(), _Way("Start at Wed 25 Nov, 02:00")
     qtbot.addWidget(parent)
-    row = FindingRow(parent, is_ruled=True)
-    row.show_line(FindingLine(1, Rating.WARNING, "HV2 is low on memory.", (way,)))
+    row = RemarkRow(parent, is_ruled=True)
+    row.show_line(RemarkLine(1, Rating.WARNING, "HV2 is low on memory.", (way,)))
     row.resize(800, 60)
     parent.show()
     (button,) = row.buttons

@@ -1,4 +1,4 @@
-"""The findings below an answer: the worst three, each with buttons that remedy it, and the rest behind a link."""
+"""The remarks below an answer: the worst three, each with buttons that remedy it, and the rest behind a link."""
 
 from __future__ import annotations
 
@@ -48,11 +48,11 @@ _BUTTON_COLUMN = 190
 _WIDEST_COLUMN, _BUTTON_PADDING = 260, 32
 """The column grows for a longer label, such as one with a date."""
 AT_FIRST = 3
-"""More findings are shown on request."""
+"""More remarks are shown on request."""
 
 
 class Way(Protocol):
-    """A remedy for a finding, which is shown as a button. The guide calls it a way out."""
+    """A remedy for a remark, which is shown as a button. The guide calls it a way out."""
 
     @property
     def label(self) -> str:
@@ -63,7 +63,7 @@ class Way(Protocol):
         """A sentence on what it changes."""
 
 
-class FindingLine(msgspec.Struct, frozen=True):
+class RemarkLine(msgspec.Struct, frozen=True):
     """What a row shows."""
 
     key: object
@@ -77,12 +77,12 @@ class FindingLine(msgspec.Struct, frozen=True):
     is_muted: bool = False
 
 
-def lines_of(remarks: Sequence[Remark]) -> list[FindingLine]:
+def lines_of(remarks: Sequence[Remark]) -> list[RemarkLine]:
     """Return the rows for remarks."""
-    return [FindingLine(remark.text, remark.rating, remark.text) for remark in remarks]
+    return [RemarkLine(remark.text, remark.rating, remark.text) for remark in remarks]
 
 
-class FindingRow(QWidget):
+class RemarkRow(QWidget):
     """An icon, a sentence, a button for the best way out, and links for the others."""
 
     way_chosen = Signal(object)
@@ -91,7 +91,7 @@ class FindingRow(QWidget):
         """`is_ruled`: a roomy row with a line above it, and a column that is kept free for buttons."""
         super().__init__(parent)
         self._is_ruled = is_ruled
-        self.line = FindingLine(None, Rating.UNKNOWN, "")
+        self.line = RemarkLine(None, Rating.UNKNOWN, "")
         self.buttons: list[QPushButton] = []
         self._sign = ToneIcon(self, pixels=16)
         self._words = selectable(WrappedLabel(parent=self))
@@ -105,7 +105,7 @@ class FindingRow(QWidget):
         self.setLayout(hbox(self._sign, (text_column, 1), self._column, margins=margins, spacing=10))
         self._column.setMinimumHeight(_ROW_HEIGHT - 11 if is_ruled else 0)
 
-    def show_line(self, line: FindingLine) -> None:
+    def show_line(self, line: RemarkLine) -> None:
         """Show another line, or a newer state of the same."""
         before, self.line = self.line, line
         if line == before:
@@ -163,8 +163,8 @@ class FindingRow(QWidget):
                 painter.fillRect(0, 0, self.width(), 1, colors().border)
 
 
-class FindingList(QWidget):
-    """A list of `FindingRow`s. If it has a heading, there are lines between the rows.
+class RemarkList(QWidget):
+    """A list of `RemarkRow`s. If it has a heading, there are lines between the rows.
 
     While the pointer is on the list, rows keep their places and new ones are added at the end.
     """
@@ -178,8 +178,8 @@ class FindingList(QWidget):
         self.setObjectName(name)
         self.setAccessibleName(heading or tr("Findings"))
         self._is_ruled = bool(heading)
-        self._rows: dict[object, FindingRow] = {}
-        self._lines: dict[object, FindingLine] = {}
+        self._rows: dict[object, RemarkRow] = {}
+        self._lines: dict[object, RemarkLine] = {}
         self.shows_all, self._at_first = False, AT_FIRST
         self._room: QSize | None = None
         self._min_count = 0
@@ -193,11 +193,11 @@ class FindingList(QWidget):
         self.more.hide()
 
     @property
-    def rows(self) -> list[FindingRow]:
+    def rows(self) -> list[RemarkRow]:
         """The rows from top to bottom."""
         return sorted(self._rows.values(), key=self._column.indexOf)
 
-    def show_lines(self, lines: Sequence[FindingLine], *, is_new: bool) -> None:
+    def show_lines(self, lines: Sequence[RemarkLine], *, is_new: bool) -> None:
         """Show the lines of another plan, or of a later stage of the same one."""
         self._lines = {}
         for line in lines:
@@ -208,13 +208,13 @@ class FindingList(QWidget):
         self._slices.begin(self._arrange(in_order=is_new or not self.underMouse()))
 
     def show_at_first(self, count: int) -> None:
-        """Put all but so many findings behind the link."""
+        """Put all but so many remarks behind the link."""
         if count != self._at_first:
             self._at_first = count
             self._slices.begin(self._arrange(in_order=True))
 
     def fit_into(self, room: QSize, min_count: int) -> None:
-        """Put the findings that this room would cut behind the link too, except for the first `min_count`."""
+        """Put the remarks that this room would cut behind the link too, except for the first `min_count`."""
         self._room = room
         self._min_count = min_count
         self._show_fitting_rows()
@@ -231,7 +231,7 @@ class FindingList(QWidget):
         for index, key in enumerate(shown):
             row = self._rows.get(key)
             if row is None:
-                row = self._rows[key] = FindingRow(self, is_ruled=self._is_ruled)
+                row = self._rows[key] = RemarkRow(self, is_ruled=self._is_ruled)
                 row.way_chosen.connect(self.way_chosen)
                 self._column.addWidget(row)
             if in_order and self._column.indexOf(row) != index:
@@ -259,7 +259,7 @@ class FindingList(QWidget):
             self.more.setText(counted(hidden_count, "{count} finding", "{count} findings"))
         self.more.setVisible(bool(hidden_count) or (self.shows_all and len(self._lines) > count_at_first))
 
-    def _fitting_count(self, rows: Sequence[FindingRow]) -> int:
+    def _fitting_count(self, rows: Sequence[RemarkRow]) -> int:
         if self._room is None:
             return len(rows)
         height = 0
