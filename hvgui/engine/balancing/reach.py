@@ -231,7 +231,7 @@ class Reach:
         is_sound = lun.paths is None and lun.up and san.up and volume.moving_to is None
         broken = not is_sound or any(not path.up and key[1] == lun.san for key, path in cluster.paths.items())
         if not broken and is_working(cluster, volume.coordinator):
-            # It has no faults, so every working node can access it.
+            # Nothing of it has failed, so every working node can access it.
             return np.ones(len(self._nodes), dtype=np.bool_)
         return np.array([volume_access(cluster, node.id, volume).is_there for node in self._nodes], dtype=np.bool_)
 

@@ -161,7 +161,7 @@ def _stays_offline(rating: Rating, node: str, why: str) -> FailureText:
 def _doubt_on_restart(cluster: Cluster, vm: VirtualMachine, verdict: FailureVerdict) -> str:
     """Return why this VM's restart is uncertain, or an empty string.
 
-    A second fault turns an unknown verdict into a no, which must not make the restart look certain.
+    A second reason turns an unknown verdict into a no, which must not make the restart look certain.
     """
     doubts = [reason for reason in verdict.reasons if reason.gap is not None]
     if not doubts:

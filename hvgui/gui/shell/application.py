@@ -143,7 +143,7 @@ class Application(QObject):
         self._collector = GarbageCollector(self)
         self._preloader = Preloader(self)
         self._closing = ClosingGuard(self)
-        self.faults = ErrorReporter(self)
+        self.errors = ErrorReporter(self)
         self._opener.succeeded.connect(self._on_opened)
         self._opener.progressed.connect(self.window.opening_page.show_progress)
         self._opener.raised.connect(self._show_failure)
@@ -154,8 +154,8 @@ class Application(QObject):
         self.window.opening_page.start_page_created.connect(self._connect_start_page)
         self.window.closed.connect(self.close)
         self.window.engine_crashed.connect(self._note_engine_crash)
-        self.faults.reported.connect(self._show_error)
-        self.faults.raised.connect(self._stop_source)
+        self.errors.reported.connect(self._show_error)
+        self.errors.raised.connect(self._stop_source)
         application.screenAdded.connect(forget_icons)
         application.aboutToQuit.connect(forget_icons)
         if isinstance(application, QtApplication):
@@ -294,7 +294,7 @@ class Application(QObject):
         self._preloader.stop()
         self._close_session()
         self._collector.stop()
-        self.faults.stop()
+        self.errors.stop()
 
     def _open_argument(self) -> None:
         self.open(what_to_open(self._argument))
@@ -306,7 +306,7 @@ class Application(QObject):
         from hvgui.gui.model.bridge import Bridge  # noqa: PLC0415
 
         self._close_session()
-        self.faults.forget()
+        self.errors.forget()
         session = self.session = opened.session
         if session.following is not None:
             from hvgui.gui.shell.following.controls import restore_folders  # noqa: PLC0415  a lab doesn't need it
@@ -426,7 +426,7 @@ class Application(QObject):
         from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text  # noqa: PLC0415  not before it is wanted
 
         log_lines = self._log.lately if self._log is not None else ()
-        report = report_text(tuple(self.faults.traces), self._last_events(), log_lines)
+        report = report_text(tuple(self.errors.traces), self._last_events(), log_lines)
         dialog = self.window.findChild(ProblemReportDialog)
         if dialog is None:
             log = self._log.path if self._log is not None and self._log.is_written else None
@@ -442,7 +442,7 @@ class Application(QObject):
 
     def _note_engine_crash(self, sentence: str) -> None:
         """Add a failure of the simulation thread to the problem report. The notice names the file with its trace."""
-        self.faults.traces.append(sentence)
+        self.errors.traces.append(sentence)
 
     def _cancel(self) -> None:
         self._opener.cancel()

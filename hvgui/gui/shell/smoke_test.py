@@ -87,7 +87,7 @@ class SmokeScenario(QObject):
 
     def begin(self) -> None:
         """Start with the first step."""
-        self._app.faults.reported.connect(self._fail)
+        self._app.errors.reported.connect(self._fail)
         self._app.window.installEventFilter(self)
         # The first step runs in the event loop too, because `exit` has no effect before that has begun.
         self._timer.start()

@@ -184,11 +184,11 @@ def _until_first_resume(account: IncidentAccount, part: IncidentPart) -> Inciden
 
 
 def _steps_of_equipment(cluster: Cluster, part: IncidentPart) -> Iterator[PlannedStep]:
-    faults = _failures_and_repairs(cluster, part)
-    if not faults or part.cause is IncidentCause.VOLUME_FULL:
+    requests = _failures_and_repairs(cluster, part)
+    if not requests or part.cause is IncidentCause.VOLUME_FULL:
         raise _not_simulated(part)
     for absence in _absences(part):
-        for failure, repair in faults:
+        for failure, repair in requests:
             yield absence.began_ns, RequestDue(failure)
             if absence.ended_ns is not None:
                 yield absence.ended_ns, RequestDue(repair)

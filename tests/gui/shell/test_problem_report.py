@@ -93,7 +93,7 @@ def test_faults_are_collected_in_a_report_that_only_the_user_opens(app: Applicat
                 raise kind("in a slot")
             except (ZeroDivisionError, KeyError) as error:
                 sys.excepthook(type(error), error, error.__traceback__)
-        app.faults.report()
+        app.errors.report()
     assert not app.window.findChildren(ProblemReportDialog)
     app.window.registry.actions["help.report"].trigger()
     dialogs = app.window.findChildren(ProblemReportDialog)

@@ -120,15 +120,15 @@ class Tour:
         except Exception:  # noqa: BLE001  it is what the tour looks for
             self.faults.append(f"{step}: {traceback.format_exc()}")
         self._close_windows()
-        self.faults += [f"{step}: {trace}" for trace in self.app.faults.traces]
-        self.app.faults.traces.clear()
+        self.faults += [f"{step}: {trace}" for trace in self.app.errors.traces]
+        self.app.errors.traces.clear()
 
     def _until(self, condition: Callable[[], object]) -> None:
         end = time.monotonic() + _PATIENCE_SECONDS
         QApplication.processEvents()
         pause_ms = 1
         while not condition():
-            assert not self.app.faults.traces, "an error interrupted the wait"
+            assert not self.app.errors.traces, "an error interrupted the wait"
             assert time.monotonic() < end, "waited in vain"
             loop = QEventLoop()
             QTimer.singleShot(pause_ms, loop.quit)

@@ -184,8 +184,8 @@ class Walk(Tour):
         self.look_at(self.app.window)
 
     def _note_faults(self) -> None:
-        self.faults += self.app.faults.traces
-        self.app.faults.traces.clear()
+        self.faults += self.app.errors.traces
+        self.app.errors.traces.clear()
 
     def _dialogs(self) -> list[QDialog]:
         """Return the open dialogs that take input. A modal one takes it all."""
@@ -218,7 +218,7 @@ class Walk(Tour):
         """Wait for a frame, and refresh the views without their usual delay."""
         bridge = self.app.bridge
         answer = bridge.session.watch_figures()
-        self._until(lambda: answer.done() or self.app.faults.traces)
+        self._until(lambda: answer.done() or self.app.errors.traces)
         bridge.tick()
         # Sometimes a page is painted with a cluster that is newer than its rows, as it is for a user.
         if self._chance.random() < 0.7 and self.app.window.panes is not None:

@@ -17,7 +17,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.failures import faults
+from hvgui.gui.features.failures import modes
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.overview.lab_cards import LabCards
 from hvgui.gui.jobs.phase import JobPhase
@@ -295,11 +295,11 @@ def test_heartbeat_loss_lasts_until_it_is_restored(qtbot, furnished):
 @pytest.mark.thorough
 def test_what_the_cluster_lacks_is_disabled_with_its_reason(furnished):
     _, dialog = _open(furnished, Ref(Kind.CLUSTER), page="place")
-    button = dialog.form.groups.buttons[faults.FaultGroup.PLACE]
+    button = dialog.form.groups.buttons[modes.FailureGroup.PLACE]
     assert not button.isEnabled()
     assert button.toolTip() == dialog.answer.text == "No node has a site or a rack."
-    dialog.form.groups.buttons[faults.FaultGroup.STORAGE].click()
-    assert [choice.value for choice in dialog.form.how.control.choices] == [faults.LUN, faults.SAN, faults.PATH]
+    dialog.form.groups.buttons[modes.FailureGroup.STORAGE].click()
+    assert [choice.value for choice in dialog.form.how.control.choices] == [modes.LUN, modes.SAN, modes.PATH]
 
 
 @pytest.mark.thorough

@@ -80,4 +80,4 @@ def test_every_page_opens_although_nothing_was_read(follow: Follow) -> None:
             assert all(setting.is_unread() for setting in page.settings), page_id
         assert window.changes == ()
         window.close()
-    assert not followed.app.faults.traces
+    assert not followed.app.errors.traces

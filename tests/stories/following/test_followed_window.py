@@ -281,7 +281,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     assert pressed["cluster.maintenance"]
     assert "Allow changes..." in pressed["vm.shut-down"]
     assert (followed.gate.is_allowed, followed.applied) == (False, [])
-    assert not followed.app.faults.traces
+    assert not followed.app.errors.traces
 
 
 @pytest.mark.thorough

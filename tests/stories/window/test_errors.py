@@ -43,7 +43,7 @@ def _play(qtbot: QtBot, app: Application, seconds: int = 3) -> None:
         end_ns = app.bridge.time_ns + nanoseconds(1)
         app.bridge.session.play()
         qtbot.waitUntil(lambda end_ns=end_ns: app.bridge.time_ns >= end_ns)
-        app.faults.report()
+        app.errors.report()
 
 
 def _covers(holder: QWidget) -> list[ErrorCover]:
@@ -67,7 +67,7 @@ def test_files_tab_follows_a_volume_that_holds_all_vms(qtbot: QtBot, app: Applic
     _play(qtbot, app)
     assert cluster_of(app).tasks
     assert app.window.panes.details.shown_tab.model().rowCount() == 1
-    assert not app.faults.traces
+    assert not app.errors.traces
 
 
 @pytest.mark.thorough
@@ -108,7 +108,7 @@ def test_error_is_told_once_and_stops_its_page(
         assert calls
         assert _covers(window)
         assert window.notice.text == ""
-        assert len(app.faults.traces) == 1
+        assert len(app.errors.traces) == 1
     select_object(app, Ref(Kind.NODES))
     assert not _covers(window)
     window.services.show_tab(ref, tab)
@@ -154,7 +154,7 @@ def test_error_elsewhere_leaves_the_page_running(qtbot: QtBot, app: Application,
     app.bridge.frame_arrived.connect(lambda _: 1 // 0)
     with expect_log("Uncaught error"):
         _play(qtbot, app)
-    assert len(app.faults.traces) == 1
+    assert len(app.errors.traces) == 1
     assert not _covers(app.window)
 
 

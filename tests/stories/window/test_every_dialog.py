@@ -104,7 +104,7 @@ def _check_dialogs(
         app.theme.choose("system")
     assert not faults, "\n".join(faults)
     assert count > 5
-    assert not app.faults.traces
+    assert not app.errors.traces
 
 
 @pytest.mark.thorough

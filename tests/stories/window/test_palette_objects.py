@@ -66,5 +66,5 @@ def test_every_command_runs_on_an_object_from_the_palette(
     # Commands that need no confirmation take effect, and could make the pool refuse a replacement.
     asking.sort(key=lambda entry: Kind.DRIVE not in entry.command.on)
     titles = {entry.command.id: _run_on_first_object(app, entry) for entry in asking}
-    assert not app.faults.traces
+    assert not app.errors.traces
     assert titles["drive.replace"][0].startswith("Replace drive")

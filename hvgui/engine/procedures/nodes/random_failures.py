@@ -34,7 +34,7 @@ from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, RestoreLun, 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
-Fault = tuple[AnyRequest, AnyRequest | None]
+FailureAndRepair = tuple[AnyRequest, AnyRequest | None]
 """The request that causes a failure, and the one that ends it (None: it ends by itself)."""
 Draw = Callable[[int], int]
 """Returns a new random integer below the given one on each call."""
@@ -110,15 +110,15 @@ def due(world: World, _entry: ChaosDue) -> None:
         return min(below - 1, int(uniform(_random_key(world), RandomStream.CHAOS, chaos.last_fault, counter) * below))
 
     kinds = chaos.kinds_with(has_pool=world.cluster.pool.exists)
-    fault = _FAULTS[kinds[draw(len(kinds))]](world.cluster, draw)
-    if fault is not None:
-        _cause(world, fault, chaos)
+    drawn = _FAILURES[kinds[draw(len(kinds))]](world.cluster, draw)
+    if drawn is not None:
+        _cause(world, drawn, chaos)
     _plan_next_failure(world)
 
 
-def _cause(world: World, fault: Fault, chaos: Chaos) -> None:
+def _cause(world: World, drawn: FailureAndRepair, chaos: Chaos) -> None:
     """Cause a failure unless it's refused, and plan its end."""
-    failure, repair = fault
+    failure, repair = drawn
     if failure.obstacles(world.cluster):
         return
     world.log_event("chaos", f"Random failure: {failure.title(world.cluster)}", details=about_request(failure))
@@ -147,12 +147,12 @@ def _random_node(cluster: Cluster, draw: Draw) -> NodeId:
     return nodes[draw(len(nodes))]
 
 
-def _crash_fault(cluster: Cluster, draw: Draw) -> Fault:
+def _crash_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair:
     node = _random_node(cluster, draw)
     return CrashNode(node), PowerOnNode(node)
 
 
-def _link_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+def _link_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair | None:
     keys = sorted(cluster.links)
     if not keys:
         return None
@@ -160,20 +160,20 @@ def _link_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     return CutLink(node, network), RestoreLink(node, network)
 
 
-def _partition_fault(cluster: Cluster, draw: Draw) -> Fault:
+def _partition_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair:
     group = tuple(node for node in sorted(cluster.nodes) if draw(2))
     return PartitionNetwork((group or (_random_node(cluster, draw),),)), HealNetwork()
 
 
-def _hang_fault(cluster: Cluster, draw: Draw) -> Fault:
+def _hang_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair:
     return HangClusterService(_random_node(cluster, draw)), None
 
 
-def _service_fault(cluster: Cluster, draw: Draw) -> Fault:
+def _service_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair:
     return CrashClusterService(_random_node(cluster, draw)), None
 
 
-def _heartbeat_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+def _heartbeat_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair | None:
     networks = sorted(network.id for network in cluster.used_networks)
     if not networks:
         return None
@@ -182,7 +182,7 @@ def _heartbeat_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     return SetHeartbeatLoss(network, lost_percent / 100), SetHeartbeatLoss(network, 0.0)
 
 
-def _san_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+def _san_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair | None:
     sans = sorted(cluster.sans)
     if not sans:
         return None
@@ -190,7 +190,7 @@ def _san_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     return FailSan(san), RestoreSan(san)
 
 
-def _lun_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+def _lun_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair | None:
     luns = sorted(cluster.luns)
     if not luns:
         return None
@@ -198,7 +198,7 @@ def _lun_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     return FailLun(lun), RestoreLun(lun)
 
 
-def _path_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+def _path_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair | None:
     sans = sorted(cluster.sans)
     node = _random_node(cluster, draw)
     if not sans:
@@ -207,7 +207,7 @@ def _path_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     return FailPath(node, san), RestorePath(node, san)
 
 
-def _drive_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+def _drive_failure(cluster: Cluster, draw: Draw) -> FailureAndRepair | None:
     drives = cluster.pool.drives
     if not drives:
         return None
@@ -215,20 +215,20 @@ def _drive_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     return FailDrive(*key), ReplaceDrive(*key)
 
 
-def _witness_fault(_cluster: Cluster, _draw: Draw) -> Fault:
+def _witness_failure(_cluster: Cluster, _draw: Draw) -> FailureAndRepair:
     return FailWitnessShare(), RestoreWitnessShare()
 
 
-_FAULTS: dict[FaultKind, Callable[[Cluster, Draw], Fault | None]] = {
-    FaultKind.CRASH: _crash_fault,
-    FaultKind.LINK: _link_fault,
-    FaultKind.PARTITION: _partition_fault,
-    FaultKind.HANG: _hang_fault,
-    FaultKind.HEARTBEATS: _heartbeat_fault,
-    FaultKind.SAN: _san_fault,
-    FaultKind.LUN: _lun_fault,
-    FaultKind.PATH: _path_fault,
-    FaultKind.WITNESS: _witness_fault,
-    FaultKind.SERVICE: _service_fault,
-    FaultKind.DRIVE: _drive_fault,
+_FAILURES: dict[FaultKind, Callable[[Cluster, Draw], FailureAndRepair | None]] = {
+    FaultKind.CRASH: _crash_failure,
+    FaultKind.LINK: _link_failure,
+    FaultKind.PARTITION: _partition_failure,
+    FaultKind.HANG: _hang_failure,
+    FaultKind.HEARTBEATS: _heartbeat_failure,
+    FaultKind.SAN: _san_failure,
+    FaultKind.LUN: _lun_failure,
+    FaultKind.PATH: _path_failure,
+    FaultKind.WITNESS: _witness_failure,
+    FaultKind.SERVICE: _service_failure,
+    FaultKind.DRIVE: _drive_failure,
 }

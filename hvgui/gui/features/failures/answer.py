@@ -13,8 +13,8 @@ from hvgui.cluster.results.incident import VmRecovery
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.units import format_bytes, in_seconds
-from hvgui.gui.features.failures.faults import HEARTBEATS, RANDOM
 from hvgui.gui.features.failures.job import FailureJob
+from hvgui.gui.features.failures.modes import HEARTBEATS, RANDOM
 from hvgui.gui.features.failures.random_failures import band_text
 from hvgui.gui.jobs.figures import time_left
 from hvgui.gui.jobs.phase import JobPhase
@@ -35,9 +35,9 @@ def forecast_answer(job: FailureJob, caveat: str) -> Brief:
     if job.trial is None or not job.trial_query.is_current:
         return Brief(tr("Simulating on a copy of the lab..."), outcome=draft.meaning)
     brief = with_guesses(job.trial.brief, job.cluster)
-    if draft.fault is RANDOM:
+    if draft.mode is RANDOM:
         brief = replace(brief, outcome=draft.meaning)
-    if draft.fault is HEARTBEATS:
+    if draft.mode is HEARTBEATS:
         # The trial ends as soon as the cluster is calm, but the next heartbeats may be the ones that are lost.
         brief = extended(brief, [Remark(Rating.WARNING, draft.meaning)])
     if caveat:
@@ -83,7 +83,7 @@ def _outage_brief(job: FailureJob, harm: Harm) -> Brief:
     if job.phase in (JobPhase.FAILED, JobPhase.CANCELED):
         reason = next(part.refusal for part in job.parts if part.refusal)
         return Brief(reason, Rating.BAD if job.phase is JobPhase.FAILED else NEUTRAL)
-    if job.account is None and not job.draft.name and job.draft.fault is not RANDOM:
+    if job.account is None and not job.draft.name and job.draft.mode is not RANDOM:
         return Brief(tr("The events of this failure are no longer kept."))
     brief = Brief(tr("No VM was interrupted"), Rating.GOOD)
     if job.phase.is_active:
@@ -112,9 +112,9 @@ def _warnings(job: FailureJob) -> list[Remark]:
 
 
 def _quiet_line(job: FailureJob, harm: Harm) -> str:
-    if job.draft.fault is RANDOM:
+    if job.draft.mode is RANDOM:
         return band_text(job.cluster) or tr("Random failures are off. Existing ones are still repaired.")
-    if job.draft.fault is HEARTBEATS and job.phase.is_active:
+    if job.draft.mode is HEARTBEATS and job.phase.is_active:
         return tr("{name} loses heartbeats.", name=job.draft.name)
     if job.phase.is_active:
         return tr("The cluster is reacting to the failure.")

@@ -10,7 +10,7 @@ from hvgui.gui.features.failures.repairs import RESTORABLE, repairs_for
 from hvgui.gui.style.translate import tr
 from hvgui.requests.nodes.random_failures import StopChaos
 
-FAULT_PAGES = (
+MODE_PAGES = (
     CommandPage(
         "node",
         "Node",
@@ -32,7 +32,7 @@ FAULT_PAGES = (
     CommandPage("witness", "Witness", ("Simulate failure of file share or cloud witness",)),
     CommandPage("random", "Random failures", ("chaos",)),
 )
-"""One for each of `faults.FAULTS`."""
+"""One for each of `modes.MODES`."""
 
 
 def _restore(context: CommandContext) -> None:
@@ -55,7 +55,7 @@ COMMANDS = (
         CLUSTER_MENU,
         icon="bolt",
         run=opens("features.failures.dialog:failure_dialog", place=OpenMode.BESIDE),
-        pages=FAULT_PAGES,
+        pages=MODE_PAGES,
         reason=no_lab,
         changes=True,
         explanation="Shows what a failure would do to each VM, and then lets it happen in the lab.",

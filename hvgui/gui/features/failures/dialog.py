@@ -15,10 +15,10 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.failures.answer import OutageAnswer, forecast_answer
 from hvgui.gui.features.failures.draft import FailureDraft
-from hvgui.gui.features.failures.faults import DRIVE, POWER, RANDOM, preselected
 from hvgui.gui.features.failures.form import FailureForm
 from hvgui.gui.features.failures.graphs import FailureGraphs
 from hvgui.gui.features.failures.job import FailureJob
+from hvgui.gui.features.failures.modes import DRIVE, POWER, RANDOM, preselected
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_states import ButtonStates
 from hvgui.gui.jobs.dialog import JobDialog
@@ -35,8 +35,8 @@ _AROUND_CARDS = 56
 
 def failure_dialog(context: CommandContext) -> Steps:
     """Build the dialog for the selected objects, and for the page that was asked for."""
-    fault, subject = preselected(context.cluster, context.refs, context.page)
-    form = FailureForm(context, fault)
+    mode, subject = preselected(context.cluster, context.refs, context.page)
+    form = FailureForm(context, mode)
     yield form
     yield from form.build(subject)
     return (yield from _complete_dialog(form, FailureJob(context.required_bridge), context))
@@ -113,7 +113,7 @@ class FailureDialog(JobDialog[FailureJob]):
         if job.phase is JobPhase.DRAFTING or not job.repairs():
             return states
         text = tr(job.cancel_text)
-        if job.draft.fault is RANDOM:
+        if job.draft.mode is RANDOM:
             text = tr("S&top random failures")
         return dataclasses.replace(states, cancel=ButtonState(text, job.why_frozen()))
 
@@ -125,7 +125,7 @@ class FailureDialog(JobDialog[FailureJob]):
 
     def reset_form(self, *, was_done: bool) -> None:
         del was_done
-        self.form.choose(self.form.fault, self.form.subject.value)
+        self.form.choose(self.form.mode, self.form.subject.value)
 
     def _on_node_clicked(self, node: NodeId) -> None:
         if self.job.phase is JobPhase.DRAFTING:

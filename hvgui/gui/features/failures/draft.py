@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.features.failures.faults import DRIVE, HEARTBEATS, POWER, RANDOM, Fault, Subject
+from hvgui.gui.features.failures.modes import DRIVE, HEARTBEATS, POWER, RANDOM, FailureMode, Subject
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.model.objects import Kind
 from hvgui.requests.core.request import Request
@@ -18,7 +18,7 @@ SIDE_LETTERS = "ABCD"
 class FailureDraft(Draft):
     """What the failure form asks for: the failures, and then their planned repairs."""
 
-    fault: Fault = POWER
+    mode: FailureMode = POWER
     subject: Subject = ()
     name: str = ""
     """The name of the subject, such as `HOST1 and HOST2`."""
@@ -27,16 +27,16 @@ class FailureDraft(Draft):
     """For a partition: the nodes on each side. A side may be empty."""
     back_after_seconds: float | None = None
     meaning: str = ""
-    """A sentence on the odds of a fault that strikes at random."""
+    """A sentence on the odds of a failure that strikes at random."""
 
     @property
     def drives(self) -> tuple[DriveKey, ...]:
         """The drives that fail, if nothing else does."""
-        if self.fault is not DRIVE or any(ref.kind is not Kind.DRIVE for ref in self.subject):
+        if self.mode is not DRIVE or any(ref.kind is not Kind.DRIVE for ref in self.subject):
             return ()
         return tuple(ref.drive for ref in self.subject)
 
     @property
     def is_lasting(self) -> bool:
         """Whether it can cause new outages for as long as it's on."""
-        return self.fault in (HEARTBEATS, RANDOM)
+        return self.mode in (HEARTBEATS, RANDOM)

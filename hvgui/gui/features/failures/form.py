@@ -14,9 +14,9 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.failures import faults
+from hvgui.gui.features.failures import modes
 from hvgui.gui.features.failures.draft import SIDE_LETTERS, FailureDraft
-from hvgui.gui.features.failures.faults import FAULTS, Fault, FaultGroup, Subject, nearest_subject, subject_name
+from hvgui.gui.features.failures.modes import MODES, FailureGroup, FailureMode, Subject, nearest_subject, subject_name
 from hvgui.gui.features.failures.random_fields import RandomFields
 from hvgui.gui.jobs.draft import CheckedRequest
 from hvgui.gui.model.cluster_view import Refresh
@@ -32,16 +32,16 @@ from hvgui.requests.network.cluster_networks import PartitionNetwork, SetHeartbe
 from hvgui.requests.nodes.random_failures import StartChaos
 
 _RETURNS_SECONDS = (30.0, 120.0, 600.0, 3_600.0)
-_WITHOUT_RETURN = (faults.HANG, faults.SERVICE, faults.RANDOM)
+_WITHOUT_RETURN = (modes.HANG, modes.SERVICE, modes.RANDOM)
 """These end by themselves."""
-_CLICKABLE = (faults.POWER, faults.HANG, faults.SERVICE, faults.PLACE, faults.LINK, faults.PATH, faults.DRIVE)
+_CLICKABLE = (modes.POWER, modes.HANG, modes.SERVICE, modes.PLACE, modes.LINK, modes.PATH, modes.DRIVE)
 _HINTS = {
     **dict.fromkeys(_CLICKABLE, "Or click a node in the picture."),
-    faults.POWER: "Or click a node in the picture. With Ctrl, several fail together.",
-    faults.HANG: "The Cluster service hangs. The node and its VMs keep running, until Windows restarts the node.",
-    faults.SERVICE: "The node keeps running, and the Cluster service restarts by itself.",
-    faults.DRIVE: "Or click a drive in the picture.",
-    faults.PARTITION: "Click a node in the picture to change its side, or select it with Page Down and press Space.",
+    modes.POWER: "Or click a node in the picture. With Ctrl, several fail together.",
+    modes.HANG: "The Cluster service hangs. The node and its VMs keep running, until Windows restarts the node.",
+    modes.SERVICE: "The node keeps running, and the Cluster service restarts by itself.",
+    modes.DRIVE: "Or click a drive in the picture.",
+    modes.PARTITION: "Click a node in the picture to change its side, or select it with Page Down and press Space.",
 }
 _NO_SUBJECT: dict[Subject, str] = {(): "–"}
 _MIN_LIST_LETTERS = 8
@@ -56,9 +56,9 @@ class GroupButtons(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self.buttons: dict[FaultGroup, QPushButton] = {}
+        self.buttons: dict[FailureGroup, QPushButton] = {}
         self._exclusive = QButtonGroup(self)
-        for group in FaultGroup:
+        for group in FailureGroup:
             title, _ = group.value
             button = with_name(QPushButton(tr(title), self), f"fault {group.name.lower()}")
             button.setProperty("role", "option")
@@ -69,14 +69,14 @@ class GroupButtons(QWidget):
             self.buttons[group] = button
         self.setLayout(vbox(*self.buttons.values(), margins=(0, 0, 0, 6), spacing=4))
         self._draw_icons()
-        self.choose(FaultGroup.NODE)
+        self.choose(FailureGroup.NODE)
         self._exclusive.buttonToggled.connect(self._on_toggled)
 
-    def chosen(self) -> FaultGroup:
+    def chosen(self) -> FailureGroup:
         """Return the group whose button is down."""
         return next(group for group, button in self.buttons.items() if button.isChecked())
 
-    def choose(self, group: FaultGroup) -> None:
+    def choose(self, group: FailureGroup) -> None:
         """Press a group's button."""
         self.buttons[group].setChecked(True)
 
@@ -97,27 +97,27 @@ class GroupButtons(QWidget):
 
 
 class FailureForm(FormPage):
-    """The form that selects a fault, what it strikes and when it ends. The picture's clicks go to `choose_node`."""
+    """The form that selects a mode, what it strikes and when it ends. The picture's clicks go to `choose_node`."""
 
-    def __init__(self, context: CommandContext, fault: Fault) -> None:
+    def __init__(self, context: CommandContext, mode: FailureMode) -> None:
         """Call `build` next."""
         super().__init__(tr("Simulate failure"), "failure")
         self._context = context
-        self.fault = fault
+        self.mode = mode
         self._side_numbers = _first_sides(context)
         """For a partition: the number of each node's side."""
 
     def build(self, subject: Subject) -> Iterator[None]:
         """Create the fields in steps."""
-        fault = self.fault
+        mode = self.mode
         self.groups = GroupButtons()
         access = (self.groups.chosen, self.groups.choose)
         self.group = Field("fault group", "", self.groups, access, (self.groups.toggled,), spoken=tr("What fails"))
-        self.how: Field[Fault] = choice(
-            "fault", tr("&How"), fault, {fault: fault.title}, shown=self._has_several_faults
+        self.how: Field[FailureMode] = choice(
+            "fault", tr("&How"), mode, {mode: mode.title}, shown=self._has_several_modes
         )
         self.subject: Field[Subject] = choice(
-            "subject", tr("Node"), (), _NO_SUBJECT, shown=lambda: bool(self.fault.caption)
+            "subject", tr("Node"), (), _NO_SUBJECT, shown=lambda: bool(self.mode.caption)
         )
         self.side_count = number("sides", tr("S&ides"), 2, (2, len(SIDE_LETTERS)), shown=self._is_partition)
         self.loss = decimal(
@@ -127,13 +127,13 @@ class FailureForm(FormPage):
             (0.1, 100.0),
             factor=0.01,
             unit="%",
-            shown=lambda: self.fault is faults.HEARTBEATS,
+            shown=lambda: self.mode is modes.HEARTBEATS,
         )
         self.back_after = choice(
-            "comes back", tr("Co&mes back"), None, _return_choices(), shown=lambda: self.fault not in _WITHOUT_RETURN
+            "comes back", tr("Co&mes back"), None, _return_choices(), shown=lambda: self.mode not in _WITHOUT_RETURN
         )
         yield
-        self.random = RandomFields(self.cluster, lambda: self.fault is faults.RANDOM)
+        self.random = RandomFields(self.cluster, lambda: self.mode is modes.RANDOM)
         self.form.setVerticalSpacing(10)
         heading = Label(tr("What fails"), self, role="section")
         fields = (self.group, self.how, self.subject, self.side_count, self.loss, self.back_after, *self.random.fields)
@@ -143,7 +143,7 @@ class FailureForm(FormPage):
         for field in self.fields:
             if isinstance(field.control, QComboBox):
                 field.control.setMinimumContentsLength(_MIN_LIST_LETTERS)
-        self._show_fault(fault, subject)
+        self._show_mode(mode, subject)
         if self._context.cluster_view is not None:
             self._context.cluster_view.refreshed.connect(self._on_refresh)
 
@@ -154,32 +154,32 @@ class FailureForm(FormPage):
 
     def first_field(self) -> QWidget | None:
         """Return the button that is down, unless the cluster has nothing of its kind."""
-        button = self.groups.buttons[self.fault.group]
+        button = self.groups.buttons[self.mode.group]
         if button.isEnabled():
             return button
-        return self.groups.buttons[FaultGroup.NODE]
+        return self.groups.buttons[FailureGroup.NODE]
 
     # Choosing
 
-    def choose(self, fault: Fault, subject: Subject = ()) -> None:
-        """Select a fault. Without a subject, it gets the one that is nearest to the present one."""
-        if not subject and fault is not faults.PARTITION:
-            subject = nearest_subject(self.cluster, fault.subjects(self.cluster), self.subject.value)
-        self._show_fault(fault, subject)
+    def choose(self, mode: FailureMode, subject: Subject = ()) -> None:
+        """Select a mode. Without a subject, it gets the one that is nearest to the present one."""
+        if not subject and mode is not modes.PARTITION:
+            subject = nearest_subject(self.cluster, mode.subjects(self.cluster), self.subject.value)
+        self._show_mode(mode, subject)
         self.changed.emit()
 
     def choose_node(self, node: NodeId, *, adds: bool) -> None:
-        """Let a node fail, or its part that the fault is about. In a partition, move it to the next side."""
+        """Let a node fail, or its part that the mode is about. In a partition, move it to the next side."""
         clicked = node_ref(node)
-        if self.fault is faults.PARTITION:
+        if self.mode is modes.PARTITION:
             self._side_numbers[node] = (self._side_of(node) + 1) % self.side_count.value
             self.recheck()
-        elif adds and self.fault.group is FaultGroup.NODE:
-            self.choose(self.fault, tuple(sorted({*self.subject.value} ^ {clicked})))
-        elif self.fault in _CLICKABLE:
-            subjects = self.fault.subjects(self.cluster)
-            of_node = [subject for subject in subjects if node in faults.nodes_of(self.cluster, subject)]
-            self.choose(self.fault, nearest_subject(self.cluster, of_node, self.subject.value))
+        elif adds and self.mode.group is FailureGroup.NODE:
+            self.choose(self.mode, tuple(sorted({*self.subject.value} ^ {clicked})))
+        elif self.mode in _CLICKABLE:
+            subjects = self.mode.subjects(self.cluster)
+            of_node = [subject for subject in subjects if node in modes.nodes_of(self.cluster, subject)]
+            self.choose(self.mode, nearest_subject(self.cluster, of_node, self.subject.value))
 
     def show_draft(self, draft: FailureDraft) -> None:
         """Fill in what a job was sent with."""
@@ -193,16 +193,16 @@ class FailureForm(FormPage):
                 self.loss.value = first.loss
             elif isinstance(first, StartChaos):
                 self.random.show_request(first)
-        self._show_fault(draft.fault, draft.subject)
+        self._show_mode(draft.mode, draft.subject)
 
     def recheck(self) -> None:
         # A field completes its number when it loses the focus, which it also does when the lab is closed.
         if not self._context.has_lab:
             return
-        if self.group.value is not self.fault.group:
-            self.choose(self._faults_in(self.group.value)[0])
-        elif self.how.value is not self.fault:
-            is_alike = self.how.value.kinds == self.fault.kinds
+        if self.group.value is not self.mode.group:
+            self.choose(self._modes_in(self.group.value)[0])
+        elif self.how.value is not self.mode:
+            is_alike = self.how.value.kinds == self.mode.kinds
             self.choose(self.how.value, self.subject.value if is_alike else ())
         else:
             super().recheck()
@@ -210,24 +210,24 @@ class FailureForm(FormPage):
     def _on_refresh(self, refresh: Refresh) -> None:
         # In a large lab, VMs change all the time.
         if self.isEnabled() and (refresh.nodes or refresh.things or refresh.replaced):
-            self.choose(self.fault, self.subject.value)
+            self.choose(self.mode, self.subject.value)
 
     # Showing
 
-    def _show_fault(self, fault: Fault, subject: Subject) -> None:
+    def _show_mode(self, mode: FailureMode, subject: Subject) -> None:
         cluster = self.cluster
-        self.fault = fault
-        subjects = fault.subjects(cluster)
-        if subject and subject not in subjects and all(exists(cluster, ref) for ref in subject) and fault.kinds:
+        self.mode = mode
+        subjects = mode.subjects(cluster)
+        if subject and subject not in subjects and all(exists(cluster, ref) for ref in subject) and mode.kinds:
             subjects.insert(0, subject)  # Several objects were selected.
-        titles = {offered: subject_name(cluster, fault, offered) for offered in subjects}
+        titles = {offered: subject_name(cluster, mode, offered) for offered in subjects}
         with self.filling():
-            self.group.value = fault.group
-            self.how.offer({offered: tr(offered.title) for offered in (*self._faults_in(fault.group), fault)})
-            self.how.value = fault
+            self.group.value = mode.group
+            self.how.offer({offered: tr(offered.title) for offered in (*self._modes_in(mode.group), mode)})
+            self.how.value = mode
             self.subject.offer(titles or _NO_SUBJECT)
             self.subject.value = subject
-        self._name_subject_field(tr(fault.caption))
+        self._name_subject_field(tr(mode.caption))
         self._enable_groups()
         self.refresh()
 
@@ -239,27 +239,27 @@ class FailureForm(FormPage):
 
     def _enable_groups(self) -> None:
         for group, button in self.groups.buttons.items():
-            first_fault = next(fault for fault in FAULTS if fault.group is group)
-            enable_unless(button, "" if self._faults_in(group) else tr(first_fault.why_missing))
+            first_mode = next(mode for mode in MODES if mode.group is group)
+            enable_unless(button, "" if self._modes_in(group) else tr(first_mode.why_missing))
 
-    def _faults_in(self, group: FaultGroup) -> list[Fault]:
-        return [fault for fault in FAULTS if fault.group is group and fault.subjects(self.cluster)]
+    def _modes_in(self, group: FailureGroup) -> list[FailureMode]:
+        return [mode for mode in MODES if mode.group is group and mode.subjects(self.cluster)]
 
-    def _has_several_faults(self) -> bool:
-        return sum(fault.group is self.fault.group for fault in FAULTS) > 1
+    def _has_several_modes(self) -> bool:
+        return sum(mode.group is self.mode.group for mode in MODES) > 1
 
     def _is_partition(self) -> bool:
-        return self.fault is faults.PARTITION
+        return self.mode is modes.PARTITION
 
     def _hint(self) -> str:
         """Once the failure is sent, only the sides of a partition remain."""
         lines = []
-        if self.fault is faults.PARTITION:
+        if self.mode is modes.PARTITION:
             for letter, nodes in zip(SIDE_LETTERS, self._nodes_by_side(), strict=False):
                 names = list_names([self.cluster.nodes[node].name for node in nodes]) or tr("No node")
                 lines.append(tr("Side {side}: {nodes}", side=letter, nodes=names))
-        if self.isEnabled() and self.fault in _HINTS:
-            lines += ["", tr(_HINTS[self.fault])]
+        if self.isEnabled() and self.mode in _HINTS:
+            lines += ["", tr(_HINTS[self.mode])]
         return "\n".join(lines).strip()
 
     # The draft
@@ -269,14 +269,14 @@ class FailureForm(FormPage):
         cluster = self.cluster
         subject = self.subject.value
         draft = FailureDraft(
-            fault=self.fault,
+            mode=self.mode,
             subject=subject,
-            name=subject_name(cluster, self.fault, subject),
+            name=subject_name(cluster, self.mode, subject),
             why_only_in_lab=tr("hvgui never lets anything fail on a real cluster."),
         )
         if not subject:
-            return dataclasses.replace(draft, obstacle=tr(self.fault.why_missing))
-        if self.fault is faults.PARTITION:
+            return dataclasses.replace(draft, obstacle=tr(self.mode.why_missing))
+        if self.mode is modes.PARTITION:
             draft = dataclasses.replace(draft, sides=self._nodes_by_side())
         try:
             wanted = list(self._failures(subject))
@@ -289,7 +289,7 @@ class FailureForm(FormPage):
             reasons = [str(problem) for check in checks for problem in check.problems]
             return dataclasses.replace(draft, obstacle=next(iter(reasons), tr("No node is connected to it.")))
         back_after_seconds = self.back_after.value
-        if self.fault in _WITHOUT_RETURN:
+        if self.mode in _WITHOUT_RETURN:
             back_after_seconds = None
         return dataclasses.replace(
             draft,
@@ -301,22 +301,22 @@ class FailureForm(FormPage):
         )
 
     def _failures(self, subject: Subject) -> Iterator[Request]:
-        if self.fault is faults.RANDOM:
+        if self.mode is modes.RANDOM:
             yield self.random.read_request()
-        elif self.fault is faults.PARTITION:
+        elif self.mode is modes.PARTITION:
             sides = tuple(filter(None, self._nodes_by_side()))
             if subject[0].kind is Kind.NETWORKS:
                 yield PartitionNetwork(sides)
             else:
                 yield PartitionNetwork(sides, subject[0].network)
-        elif self.fault is faults.HEARTBEATS:
+        elif self.mode is modes.HEARTBEATS:
             for ref in subject:
                 if ref.kind is Kind.LINK:
                     yield SetHeartbeatLoss(ref.network, self.loss.value, ref.node)
                 else:
                     yield SetHeartbeatLoss(ref.network, self.loss.value)
         else:
-            yield from faults.failures_of(self.cluster, self.fault, subject)
+            yield from modes.failures_of(self.cluster, self.mode, subject)
 
     def _side_of(self, node: NodeId) -> int:
         return min(self._side_numbers.get(node, 0), self.side_count.value - 1)
@@ -328,9 +328,9 @@ class FailureForm(FormPage):
         return tuple(map(tuple, sides))
 
     def _meaning(self) -> str:
-        if self.fault is faults.RANDOM:
+        if self.mode is modes.RANDOM:
             return self.random.meaning()
-        if self.fault is faults.HEARTBEATS:
+        if self.mode is modes.HEARTBEATS:
             return _odds_of_removal(self.cluster, self.loss.value)
         return ""
 

@@ -23,7 +23,7 @@ from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_rows import IncidentRow
 from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
-from hvgui.gui.features.failures import faults
+from hvgui.gui.features.failures import modes
 from hvgui.gui.features.failures.draft import SIDE_LETTERS, FailureDraft
 from hvgui.gui.features.failures.job import FailureJob, merged_outages
 from hvgui.gui.features.failures.pool_repair import marked_drives, repair_view
@@ -44,16 +44,16 @@ _MAX_PICTURE_SHARE = 0.7
 _TRIAL_SHOWN_NS = nanoseconds(5.0)
 """How long after a failure its trial may stand in for the forecast of the recovery."""
 _MARKS = {
-    faults.POWER: ("Fails", Rating.BAD, "server-off"),
-    faults.PLACE: ("Fails", Rating.BAD, "server-off"),
-    faults.HANG: ("Hangs", Rating.BAD, "hand-stop"),
-    faults.SERVICE: ("Crashes", Rating.BAD, "refresh"),
-    faults.LINK: ("Loses a link", Rating.WARNING, "plug-off"),
-    faults.HEARTBEATS: ("Loses heartbeats", Rating.WARNING, "heartbeat"),
-    faults.PATH: ("Loses a path", Rating.WARNING, "plug-off"),
-    faults.DRIVE: ("Loses a drive", Rating.WARNING, Kind.DRIVE.icon),
+    modes.POWER: ("Fails", Rating.BAD, "server-off"),
+    modes.PLACE: ("Fails", Rating.BAD, "server-off"),
+    modes.HANG: ("Hangs", Rating.BAD, "hand-stop"),
+    modes.SERVICE: ("Crashes", Rating.BAD, "refresh"),
+    modes.LINK: ("Loses a link", Rating.WARNING, "plug-off"),
+    modes.HEARTBEATS: ("Loses heartbeats", Rating.WARNING, "heartbeat"),
+    modes.PATH: ("Loses a path", Rating.WARNING, "plug-off"),
+    modes.DRIVE: ("Loses a drive", Rating.WARNING, Kind.DRIVE.icon),
 }
-"""For the nodes that a fault's subject is or belongs to."""
+"""For the nodes that a mode's subject is or belongs to."""
 
 
 class _ClockSinceFailure(IncidentClock):
@@ -299,7 +299,7 @@ class FailureGraphs(QWidget):
 
     def _outlook(self, draft: FailureDraft, trial: FailurePreview | None) -> Outlook:
         marks = self._node_marks(draft, trial)
-        if trial is None or draft.fault is faults.RANDOM:
+        if trial is None or draft.mode is modes.RANDOM:
             return Outlook(nodes=marks)
         interrupted = [vm.vm for outage in trial.outages for vm in outage.vms if vm.vm is not None]
         troubles = dict.fromkeys(interrupted, (tr("Interrupted"), Rating.WARNING))
@@ -315,9 +315,9 @@ class FailureGraphs(QWidget):
             state = tr("Leaves") if trial.has_quorum else tr("No quorum")
             marks.update(dict.fromkeys(trial.overloaded_nodes, _overloaded_mark()))
             marks.update(dict.fromkeys(lost_nodes, NodeMark(state, Rating.BAD, "alert-triangle")))
-        if draft.fault in _MARKS and not draft.obstacle:
-            state, tone, icon = _MARKS[draft.fault]
-            for node in faults.nodes_of(self._view.cluster, draft.subject):
+        if draft.mode in _MARKS and not draft.obstacle:
+            state, tone, icon = _MARKS[draft.mode]
+            for node in modes.nodes_of(self._view.cluster, draft.subject):
                 if tone is Rating.BAD or node not in lost_nodes:
                     marks[node] = NodeMark(tr(state), tone, icon)
         nodes_by_id = self._view.cluster.nodes

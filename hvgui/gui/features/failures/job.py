@@ -26,7 +26,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.exchange.reports.incident_chart import is_growing
 from hvgui.gui.features.failures.draft import FailureDraft
-from hvgui.gui.features.failures.faults import RANDOM
+from hvgui.gui.features.failures.modes import RANDOM
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
@@ -106,7 +106,7 @@ class FailureJob(Job[FailureDraft]):
 
     @property
     def chip_title(self) -> str:
-        if self.draft.fault is RANDOM:
+        if self.draft.mode is RANDOM:
             return tr("Random failures")
         if self.draft.name:
             return tr("Failure of {name}", name=self.draft.name)
@@ -367,7 +367,7 @@ class FailureJob(Job[FailureDraft]):
     def repairs(self) -> list[Request]:
         """Return the requests that end what is left of its failures."""
         candidates: list[Request | None] = list(map(repair_of, self.draft.failures))
-        if self.draft.fault is RANDOM:
+        if self.draft.mode is RANDOM:
             candidates = [StopChaos()]
         return [repair for repair in candidates if repair is not None and self._has_effect(repair)]
 

@@ -16,7 +16,7 @@ _STATES = {
 
 
 def step_state(step: CarriedStep) -> tuple[str, Rating]:
-    """Return one word for how far a step has got, and its color. A cancellation that has worked is no fault."""
+    """Return one word for how far a step has got, and its color. A cancellation that has worked is no error."""
     name, rating = _STATES[step.state]
     if step.is_canceled:
         return tr("Canceled"), NEUTRAL

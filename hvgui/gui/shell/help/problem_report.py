@@ -60,10 +60,10 @@ class ProblemReportDialog(FormDialog):
             QDesktopServices.openUrl(QUrl.fromLocalFile(str(self._log.parent)))
 
 
-def report_text(faults: Sequence[str], events: Sequence[str], lines: Sequence[str]) -> str:
+def report_text(traces: Sequence[str], events: Sequence[str], lines: Sequence[str]) -> str:
     """Return the report: the errors with their traces, the last events of the lab, and the end of the log."""
     parts = [
-        ("What went wrong", "\n\n".join(fault.strip() for fault in faults) or "No problems were detected."),
+        ("What went wrong", "\n\n".join(trace.strip() for trace in traces) or "No problems were detected."),
         ("Versions", "\n".join(versions())),
         ("Last events in the lab", "\n".join(events) or "None."),
         ("End of the log", "\n".join(lines) or "None."),

@@ -1,4 +1,4 @@
-"""What can fail: the faults that the dialog offers, the objects of each, and the requests that cause it."""
+"""What can fail: the failure modes that the dialog offers, the objects of each, and the requests that cause it."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ Subject = tuple[Ref, ...]
 """The objects that fail together. A path is a node and a SAN."""
 
 
-class FaultGroup(enum.Enum):
+class FailureGroup(enum.Enum):
     """A button of the form, with its text and its icon."""
 
     NODE = ("A node", "server-off")
@@ -41,12 +41,12 @@ class FaultGroup(enum.Enum):
 
 
 @dataclass(frozen=True)
-class Fault:
+class FailureMode:
     """One way in which something fails."""
 
     id: str
-    """The ID of its page in `commands.FAULT_PAGES`."""
-    group: FaultGroup
+    """The ID of its page in `commands.MODE_PAGES`."""
+    group: FailureGroup
     title: str
     caption: str
     """The caption of the field that selects what fails. Empty: there is nothing to select."""
@@ -125,42 +125,46 @@ _NO_SAN = "This cluster has no SAN."
 _NO_NETWORK = "This cluster has no network."
 _ON_NETWORK = (Kind.LINK, Kind.NETWORK)
 
-POWER = Fault("node", FaultGroup.NODE, "Loses power", "&Node", (Kind.NODE,), _nodes)
-HANG = Fault("hang", FaultGroup.NODE, "Service hangs", "&Node", (Kind.NODE,), _nodes)
-SERVICE = Fault("service", FaultGroup.NODE, "Service crashes", "&Node", (Kind.NODE,), _nodes)
-PLACE = Fault(
-    "place", FaultGroup.PLACE, "Loses power", "Site or r&ack", (Kind.PLACE,), _places, "No node has a site or a rack."
+POWER = FailureMode("node", FailureGroup.NODE, "Loses power", "&Node", (Kind.NODE,), _nodes)
+HANG = FailureMode("hang", FailureGroup.NODE, "Service hangs", "&Node", (Kind.NODE,), _nodes)
+SERVICE = FailureMode("service", FailureGroup.NODE, "Service crashes", "&Node", (Kind.NODE,), _nodes)
+PLACE = FailureMode(
+    "place", FailureGroup.PLACE, "Loses power", "Site or r&ack", (Kind.PLACE,), _places, "No node has a site or a rack."
 )
-LINK = Fault("link", FaultGroup.NETWORK, "Is disconnected", "&Link", _ON_NETWORK, _links_and_networks, _NO_NETWORK)
-PARTITION = Fault(
+LINK = FailureMode(
+    "link", FailureGroup.NETWORK, "Is disconnected", "&Link", _ON_NETWORK, _links_and_networks, _NO_NETWORK
+)
+PARTITION = FailureMode(
     "partition",
-    FaultGroup.NETWORK,
+    FailureGroup.NETWORK,
     "Is partitioned",
     "&Network",
     (Kind.NETWORKS, Kind.NETWORK),
     _networks_to_split,
     "A partition needs two nodes, and a network that allows cluster communication.",
 )
-HEARTBEATS = Fault(
-    "heartbeats", FaultGroup.NETWORK, "Loses heartbeats", "&Network", _ON_NETWORK, _networks_and_links, _NO_NETWORK
+HEARTBEATS = FailureMode(
+    "heartbeats", FailureGroup.NETWORK, "Loses heartbeats", "&Network", _ON_NETWORK, _networks_and_links, _NO_NETWORK
 )
-LUN = Fault("lun", FaultGroup.STORAGE, "A LUN fails", "&LUN", (Kind.LUN,), _luns, "No LUN is on a SAN.")
-SAN = Fault("san", FaultGroup.STORAGE, "A whole SAN fails", "S&AN", (Kind.SAN,), _sans, _NO_SAN)
-PATH = Fault("path", FaultGroup.STORAGE, "A node's path fails", "P&ath", (), _paths, _NO_SAN)
-DRIVE = Fault(
+LUN = FailureMode("lun", FailureGroup.STORAGE, "A LUN fails", "&LUN", (Kind.LUN,), _luns, "No LUN is on a SAN.")
+SAN = FailureMode("san", FailureGroup.STORAGE, "A whole SAN fails", "S&AN", (Kind.SAN,), _sans, _NO_SAN)
+PATH = FailureMode("path", FailureGroup.STORAGE, "A node's path fails", "P&ath", (), _paths, _NO_SAN)
+DRIVE = FailureMode(
     "drive",
-    FaultGroup.STORAGE,
+    FailureGroup.STORAGE,
     "A drive fails",
     "&Drive",
     (Kind.DRIVE, Kind.NODE),
     _drives,
     "This cluster doesn't use Storage Spaces Direct.",
 )
-WITNESS = Fault("witness", FaultGroup.WITNESS, "", "", (), _witness, "The quorum of this cluster has no witness.")
-RANDOM = Fault("random", FaultGroup.RANDOM, "", "", (), _whole_cluster)
-FAULTS = (POWER, HANG, SERVICE, PLACE, LINK, PARTITION, HEARTBEATS, LUN, SAN, PATH, DRIVE, WITNESS, RANDOM)
+WITNESS = FailureMode(
+    "witness", FailureGroup.WITNESS, "", "", (), _witness, "The quorum of this cluster has no witness."
+)
+RANDOM = FailureMode("random", FailureGroup.RANDOM, "", "", (), _whole_cluster)
+MODES = (POWER, HANG, SERVICE, PLACE, LINK, PARTITION, HEARTBEATS, LUN, SAN, PATH, DRIVE, WITNESS, RANDOM)
 
-_FAULT_OF_KIND = {
+_MODE_OF_KIND = {
     Kind.PLACE: PLACE,
     Kind.LINK: LINK,
     Kind.NETWORK: LINK,
@@ -172,21 +176,21 @@ _FAULT_OF_KIND = {
 }
 
 
-# From the selection to a fault
+# From the selection to a mode
 
 
-def preselected(cluster: Cluster, refs: Sequence[Ref], page: str) -> tuple[Fault, Subject]:
-    """Return the fault of a page, or else the one that suits the selection. The subject may be empty."""
+def preselected(cluster: Cluster, refs: Sequence[Ref], page: str) -> tuple[FailureMode, Subject]:
+    """Return the mode of a page, or else the one that suits the selection. The subject may be empty."""
     objects = tuple(dict.fromkeys(_what_fails_for(cluster, ref) for ref in refs))
-    suitable = [_FAULT_OF_KIND[ref.kind] for ref in objects if ref.kind in _FAULT_OF_KIND]
-    asked_for = [fault for fault in FAULTS if fault.id == page]
-    fault = next(iter(asked_for or suitable), POWER)
-    subject = tuple(ref for ref in objects if ref.kind in fault.kinds)
-    if fault is DRIVE and all(ref.kind is Kind.NODE for ref in subject):
+    suitable = [_MODE_OF_KIND[ref.kind] for ref in objects if ref.kind in _MODE_OF_KIND]
+    asked_for = [mode for mode in MODES if mode.id == page]
+    mode = next(iter(asked_for or suitable), POWER)
+    subject = tuple(ref for ref in objects if ref.kind in mode.kinds)
+    if mode is DRIVE and all(ref.kind is Kind.NODE for ref in subject):
         subject = ()  # A node only fails together with a drive, as in What if.
-    if fault is PARTITION:
+    if mode is PARTITION:
         subject = subject[:1]
-    return fault, subject or nearest_subject(cluster, fault.subjects(cluster), objects)
+    return mode, subject or nearest_subject(cluster, mode.subjects(cluster), objects)
 
 
 def _what_fails_for(cluster: Cluster, ref: Ref) -> Ref:
@@ -233,21 +237,21 @@ def nodes_of(cluster: Cluster, subject: Sequence[Ref]) -> Iterator[NodeId]:
 # Names
 
 
-def subject_name(cluster: Cluster, fault: Fault, subject: Subject) -> str:
+def subject_name(cluster: Cluster, mode: FailureMode, subject: Subject) -> str:
     """Return the text of a subject in its list."""
-    names = [_object_name(cluster, fault, ref) for ref in subject]
-    if fault is PATH:
+    names = [_object_name(cluster, mode, ref) for ref in subject]
+    if mode is PATH:
         return " – ".join(names)
-    if fault is WITNESS:
+    if mode is WITNESS:
         return tr("Witness")
     return list_names(names)
 
 
-def _object_name(cluster: Cluster, fault: Fault, ref: Ref) -> str:
+def _object_name(cluster: Cluster, mode: FailureMode, ref: Ref) -> str:
     name = ref_name(cluster, ref)
     if ref.kind is Kind.NETWORKS:
         return tr("All cluster networks")
-    if ref.kind is Kind.NETWORK and fault is LINK:
+    if ref.kind is Kind.NETWORK and mode is LINK:
         return tr("All links to {network}", network=name)
     if ref.kind is Kind.NETWORK and cluster.networks[ref.network].role is NetworkRole.NONE:
         return tr("{network} (no cluster communication)", network=name)
@@ -263,14 +267,14 @@ def _object_name(cluster: Cluster, fault: Fault, ref: Ref) -> str:
 # Requests
 
 
-def failures_of(cluster: Cluster, fault: Fault, subject: Subject) -> Iterator[Request]:
-    """Yield the requests of a fault that needs nothing but its subject."""
-    if fault is PATH:
+def failures_of(cluster: Cluster, mode: FailureMode, subject: Subject) -> Iterator[Request]:
+    """Yield the requests of a mode that needs nothing but its subject."""
+    if mode is PATH:
         node, san = subject
         yield FailPath(node.node, SanId(san.number))
-    elif fault is HANG:
+    elif mode is HANG:
         yield from (HangClusterService(ref.node) for ref in subject)
-    elif fault is SERVICE:
+    elif mode is SERVICE:
         yield from (CrashClusterService(ref.node) for ref in subject)
     else:
         for ref in subject:
