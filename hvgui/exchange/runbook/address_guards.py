@@ -42,7 +42,7 @@ def _physical_adapters_are_unused(commands: WrittenLines) -> Iterator[str]:
 
 
 def _guard(commands: WrittenLines, position: int) -> str:
-    """Return the check for the nodes of the loop that a line is in."""
+    """Return the guard for the nodes of the loop that a line is in."""
     nodes = commands.text_after("foreach ($node in ", position).removesuffix(") {")
     switch = getattr(commands.request, "switch", "") or getattr(commands.request, "name", "")
     return f"Assert-NoNodeAddress -On {nodes} -SwitchName {quoted(switch)}"

@@ -13,7 +13,7 @@ from hvgui.requests.core.powershell import quoted
 def with_folder_parameters(step: RunbookStep, *clusters: Cluster) -> RunbookStep:
     """Return the step with a parameter for each such path, which it and the preflight check first of all.
 
-    Checks can so be written with the lab's paths. Call it again after adding some: what is rewritten stays as it is.
+    Guards can so be written with the lab's paths. Call it again after adding some: what is rewritten stays as it is.
     """
     questions = FolderQuestions(*clusters)
 

@@ -1,7 +1,7 @@
-"""The checks of a result for copied PowerShell, which has no rehearsal that shows the cluster afterward.
+"""The guards of a result for copied PowerShell, which has no rehearsal that shows the cluster afterward.
 
 Every step checks the states of its roles and nodes, and the properties that it sets to a constant. This adds the other
-checks of a runbook wherever the request alone tells the result.
+guards of a runbook wherever the request alone tells the result.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import switch_named
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.foreseen_vms import vm_afterward
-from hvgui.exchange.runbook.import_checks import scripted_import
+from hvgui.exchange.runbook.import_guards import scripted_import
 from hvgui.exchange.runbook.plan import RunbookStep
-from hvgui.exchange.runbook.steps import as_assumed, with_result_checks
+from hvgui.exchange.runbook.steps import as_assumed, with_result_guards
 from hvgui.requests.checks.new_vm_checks import next_id
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import RequestInLab
@@ -51,18 +51,18 @@ _NAME_THEIR_RESULTS = (
     *(ExpandDisk, DeleteDetachedDisk, RevertVm, SetGpus),
     *(StartVm, ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResumeVm, DeleteSavedState),
 )
-"""Their checks take nothing but names from the cluster afterward."""
+"""Their guards take nothing but names from the cluster afterward."""
 
 
 class ForeseenResults:
-    """Follows requests that are made together, so that the checks of each count what the earlier ones have changed."""
+    """Follows requests that are made together, so that the guards of each count what the earlier ones have changed."""
 
     def __init__(self) -> None:
         self._expected: Cluster | None = None
         self._with_new_disks: set[VmId] = set()
 
     def added_to(self, step: RunbookStep, made: RequestInLab) -> RunbookStep | None:
-        """Return the next step as `with_result_checks` completes it. None: that would take a rehearsal."""
+        """Return the next step as `with_result_guards` completes it. None: that would take a rehearsal."""
         request = made.request
         if isinstance(request, AddDisks):
             self._with_new_disks.add(request.vm)
@@ -82,7 +82,7 @@ class ForeseenResults:
             return None
         if after is not before:
             self._expected = after
-        return with_result_checks(step, request, before, after, None if vm is None else vm.id, written_for=made.cluster)
+        return with_result_guards(step, request, before, after, None if vm is None else vm.id, written_for=made.cluster)
 
     def _is_unknown(self, request: Request, cluster: Cluster) -> bool:
         if isinstance(request, VolumeRequest):
@@ -91,7 +91,7 @@ class ForeseenResults:
             return request.lun not in cluster.luns
         if isinstance(request, SetQuorum):
             return request.quorum_model.needs_disk and request.lun is None  # The lab has yet to choose the disk.
-        # Their checks count the disks, and added ones aren't followed.
+        # Their guards count the disks, and added ones aren't followed.
         return isinstance(request, RemoveDisk | CloneVm) and request.vm in self._with_new_disks
 
 
@@ -111,7 +111,7 @@ def _with_records(cluster: Cluster, *records: Record) -> Cluster:
 
 
 def _cluster_afterward(made: RequestInLab, before: Cluster, vm: VirtualMachine | None) -> Cluster | None:
-    """Return a cluster with those of a request's changes that its checks compare. None: they aren't foreseen."""
+    """Return a cluster with those of a request's changes that its guards compare. None: they aren't foreseen."""
     request = made.request
     match request:
         case AddSwitch() | SetSwitch() | RemoveSwitch():

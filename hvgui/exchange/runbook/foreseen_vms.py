@@ -1,4 +1,4 @@
-"""A VM as a request will leave it, as far as the checks of a result compare it. No engine is needed for that."""
+"""A VM as a request will leave it, as far as the guards of a result compare it. No engine is needed for that."""
 
 from __future__ import annotations
 

@@ -11,9 +11,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, NEEDS
-from hvgui.exchange.runbook.checks import VM_TYPE, left_if, parameter_of
-from hvgui.exchange.runbook.vm_checks import merged_file
+from hvgui.exchange.runbook.guard_tables import LEFT_BEHIND, NEEDS
+from hvgui.exchange.runbook.guards import VM_TYPE, left_if, parameter_of
+from hvgui.exchange.runbook.vm_guards import merged_file
 from hvgui.requests.core.powershell import (
     HAS_FILE,
     has_id,

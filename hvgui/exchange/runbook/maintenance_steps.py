@@ -13,7 +13,7 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.sections.nodes_and_hosts import first_build
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.node_steps import (
     are_drained,
     batch_drain_step,
@@ -161,16 +161,16 @@ class _Batch:
         yield from self._return_steps()
 
     def _script_is_elsewhere(self) -> tuple[str, ...]:
-        return tuple(checks.script_runs_elsewhere(self._cluster, node) for node in self._nodes)
+        return tuple(guards.script_runs_elsewhere(self._cluster, node) for node in self._nodes)
 
     def _no_unclustered_vms(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
-        return tuple(check for node in nodes for check in checks.has_no_unclustered_vms(self._cluster, node))
+        return tuple(guard for node in nodes for guard in guards.has_no_unclustered_vms(self._cluster, node))
 
-    def _spare_node_checks(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    def _spare_node_guards(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
         """Check that the cluster can do without drained nodes."""
         cluster = self._cluster
-        pool = (check for node in nodes for check in checks.pool_can_spare(cluster, node, is_paused=True))
-        healthy = (*are_drained(cluster, nodes), *checks.is_healthy(cluster, self._offline_vms), *dict.fromkeys(pool))
+        pool = (guard for node in nodes for guard in guards.pool_can_spare(cluster, node, is_paused=True))
+        healthy = (*are_drained(cluster, nodes), *guards.is_healthy(cluster, self._offline_vms), *dict.fromkeys(pool))
         if self._takes_down:
             return (*healthy, *self._no_unclustered_vms(nodes))
         return healthy
@@ -188,7 +188,7 @@ class _Batch:
         run = (f"{WORK} {self._node_argument}",)
         after = (nodes_are(self._cluster, self._nodes, "Paused"),)
         return RunbookStep(
-            title, run, self._spare_node_checks(self._nodes), after, self._restart_minutes, hosts=self._names
+            title, run, self._spare_node_guards(self._nodes), after, self._restart_minutes, hosts=self._names
         )
 
     def _restart_step(self) -> RunbookStep:
@@ -206,7 +206,7 @@ class _Batch:
                 *(f"Save-Value {value}" for value in boot_times.values()),
                 f"Restart-Computer -ComputerName {self._node_argument} -Force{wait}",
             ),
-            (*self._spare_node_checks(self._nodes), *self._script_is_elsewhere()),
+            (*self._spare_node_guards(self._nodes), *self._script_is_elsewhere()),
             (
                 *(f"Assert-Changed {quoted(f'the boot time of {name}')} {value}" for name, value in boot_times.items()),
                 nodes_are(cluster, self._nodes, "Paused"),
@@ -229,20 +229,20 @@ class _Batch:
         evictions: list[str] = []
         instructions: list[str] = []
         additions: list[str] = []
-        eviction_checks: list[str] = []
-        release_checks: list[str] = []
+        eviction_guards: list[str] = []
+        release_guards: list[str] = []
         for node, name in zip(self._nodes, self._names, strict=True):
             evict_command, instruction, add_command = installation_of(cluster, node)
             is_member = f"Test-Member {quoted(name)}"
-            before.append(f"if ({is_member}) {{ {'; '.join(self._spare_node_checks((node,)))} }}")
+            before.append(f"if ({is_member}) {{ {'; '.join(self._spare_node_guards((node,)))} }}")
             evictions += (f"if ({is_member}) {{ {evict_command} }}", stop_if(is_member, f"{name} wasn't evicted."))
             instructions.append(instruction)
             additions.append(f"if (-not ({is_member})) {{ {add_command} }}")
             if node in self._nodes_with_drives:
                 additions += end_of_storage_mode(quoted(name))
-            eviction_checks.append(checks.value_is(f"The membership of {name}", f"({is_member})", False))
+            eviction_guards.append(guards.value_is(f"The membership of {name}", f"({is_member})", False))
             build = f"([int] ({get('Get-ClusterNode', name)}).BuildNumber -gt {old_build})"
-            release_checks.append(checks.value_is(f"A later release on {name}", build, True))
+            release_guards.append(guards.value_is(f"A later release on {name}", build, True))
         install = RunbookStep(
             f"Install {name_of_next(cluster)} on {self._node_title}",
             unattended_commands(steps(*evictions, *instructions)),
@@ -251,23 +251,23 @@ class _Batch:
             takes_down=self._names,
             takes_node_out=True,
         )
-        rejoin_checks = (
+        rejoin_guards = (
             nodes_are(cluster, self._nodes, "Up"),
-            *release_checks,
+            *release_guards,
             *self._drives_are_back(),
-            *checks.has_storage(cluster),
+            *guards.has_storage(cluster),
         )
         run = (*unattended_commands(steps(*additions)), *self._start_commands())
         title = f"Add {self._node_title} to the cluster again"
         join = RunbookStep(
-            title, run, (), (*rejoin_checks, *self._start_checks()), self._restart_minutes, outside=self._names
+            title, run, (), (*rejoin_guards, *self._start_guards()), self._restart_minutes, outside=self._names
         )
         if self._request.install_seconds:
-            yield INSTALL, NightStep.INSTALL, replace(install, after=tuple(eviction_checks))
+            yield INSTALL, NightStep.INSTALL, replace(install, after=tuple(eviction_guards))
             yield RESTART, NightStep.RESTART, join
         elif self._nodes_with_drives or self._node_by_stopped_vm:
             # More follows after the nodes are added. If that is repeated, they mustn't be evicted again.
-            yield RESTART, NightStep.INSTALL, replace(install, after=tuple(eviction_checks))
+            yield RESTART, NightStep.INSTALL, replace(install, after=tuple(eviction_guards))
             yield "", NightStep.RESTART, join
         else:
             combined = replace(
@@ -276,15 +276,15 @@ class _Batch:
             yield RESTART, NightStep.INSTALL, combined
 
     def _drives_are_back(self) -> Iterator[str]:
-        return (checks.storage_maintenance_is(self._cluster, node, "Off") for node in self._nodes_with_drives)
+        return (guards.storage_maintenance_is(self._cluster, node, "Off") for node in self._nodes_with_drives)
 
     def _start_commands(self) -> Iterator[str]:
         cluster = self._cluster
         for vm, node in self._node_by_stopped_vm.items():
             yield f"Start-Role {quoted(role_name(cluster, vm))} -On {quoted(node_name(cluster, node))}"
 
-    def _start_checks(self) -> Iterator[str]:
-        return (checks.vm_is(self._cluster, vm, "Online") for vm in self._node_by_stopped_vm)
+    def _start_guards(self) -> Iterator[str]:
+        return (guards.vm_is(self._cluster, vm, "Online") for vm in self._node_by_stopped_vm)
 
     def _return_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
         """Resume the nodes, and wait for the repair and for their VMs in the order of the plan."""
@@ -331,14 +331,14 @@ class _Batch:
         after = (
             nodes_are(cluster, nodes, "Up"),
             *self._drives_are_back(),
-            *checks.has_storage(cluster),
-            *self._start_checks(),
+            *guards.has_storage(cluster),
+            *self._start_guards(),
         )
         if failback:
             run += (f"Move-Home {self._move_home_arguments()} -AfterFailback",)
             after += (
                 f"Assert-Home {self._move_home_arguments()} -AfterFailback",
-                checks.is_healthy(cluster, offline_vms)[0],
+                guards.is_healthy(cluster, offline_vms)[0],
             )
         before = (nodes_are(cluster, nodes, "'Paused', 'Up'"),)
         patience_minutes = 60 if failback else 15
@@ -346,7 +346,7 @@ class _Batch:
 
     def _repair_step(self, when: str) -> RunbookStep:
         return RunbookStep(
-            f"Wait for the storage repair {when} {self._node_title}", checks.pool_is_repaired(self._cluster)
+            f"Wait for the storage repair {when} {self._node_title}", guards.pool_is_repaired(self._cluster)
         )
 
     def _move_home_arguments(self) -> str:
@@ -359,7 +359,7 @@ class _Batch:
     def _move_back_step(self) -> RunbookStep:
         cluster = self._cluster
         arguments = self._move_home_arguments()
-        after = (f"Assert-Home {arguments}", checks.is_healthy(cluster, self._offline_vms)[0])
+        after = (f"Assert-Home {arguments}", guards.is_healthy(cluster, self._offline_vms)[0])
         before = (nodes_are(cluster, self._nodes, "Up"),)
         title = f"Move VMs back to {self._node_title}"
         return RunbookStep(title, (f"Move-Home {arguments}",), before, after, 60, hosts=self._names)

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.by_request import ByRequest
 from hvgui.exchange.runbook.plan import RunbookStep, constant_assignments
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
@@ -80,5 +80,5 @@ def _host_settings(request: SetMigrationSettings, cluster: Cluster) -> Iterator[
 @_SETTINGS.register(SetRepairSpeed)
 def _pool_settings(_request: SetRepairSpeed, _cluster: Cluster) -> Iterator[_NightSetting]:
     name = "VirtualDiskRepairQueueDepth"
-    command = f"{checks.SUBSYSTEM} | Set-StorageSubSystem -CimSession $Cluster -{name} $Value"
-    yield _NightSetting(name, f"({checks.SUBSYSTEM}).{name}", command)
+    command = f"{guards.SUBSYSTEM} | Set-StorageSubSystem -CimSession $Cluster -{name} $Value"
+    yield _NightSetting(name, f"({guards.SUBSYSTEM}).{name}", command)

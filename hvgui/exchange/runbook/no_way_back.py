@@ -1,10 +1,10 @@
-"""The guards of steps that can't be undone: checks that run on the real cluster right before such a step.
+"""The guards of steps that can't be undone. They run on the real cluster right before such a step.
 
 Such a step destroys data, interrupts a VM or changes a format for good. The lab has accepted it for the cluster as it
 was read, and assuming that all earlier steps have worked. Either may be wrong by then, so the guards check again.
 They're never moved into the preflight, because an earlier step may be what makes them pass.
 
-Each guard names the cmdlets that need it. The ordinary checks are in `check_tables`, those of free space in
+Each guard names the cmdlets that need it. The ordinary guards are in `guard_tables`, those of free space in
 `space_guards`, and those of the nodes' addresses in `address_guards`.
 """
 
@@ -20,10 +20,10 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vms.protection import disk_chains
 from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.by_cmdlet import ByCmdlet, WrittenLines
 from hvgui.exchange.runbook.space_guards import SAVES, STARTS, space_obstacles, startup_bytes_after
-from hvgui.exchange.runbook.vm_checks import state_is, vm_into_variable
+from hvgui.exchange.runbook.vm_guards import state_is, vm_into_variable
 from hvgui.requests.core.powershell import get_drive, is_2012, quoted, quoted_list, where_name_is
 from hvgui.requests.core.problems import lun_name
 from hvgui.requests.storage.extend_volume import ExtendLun
@@ -41,7 +41,7 @@ _ON_FILES = ("Checkpoint-VM", "Restore-VMSnapshot", "Remove-VMSnapshot", "Resize
 
 
 def guards_of(commands: WrittenLines) -> tuple[str, ...]:
-    """Return the last checks before a step. They need the Hyper-V module."""
+    """Return the last guards before a step. They need the Hyper-V module."""
     cluster = commands.cluster
     vm = commands.changed_vm
     if not is_2012(cluster) or (vm is not None and not cluster.nodes[vm.owner].is_up):
@@ -97,12 +97,12 @@ def _memory_to_boot(commands: WrittenLines) -> Iterator[str]:
         return
     startup_bytes = startup_bytes_after(commands.request, vm)
     if source_of(cluster, Input.VM_MEMORY, vm).is_stand_in:
-        if startup_bytes == vm.memory.settings.startup_bytes:  # `memory_checks` checks another size.
+        if startup_bytes == vm.memory.settings.startup_bytes:  # `memory_guards` checks another size.
             yield "Assert-Memory $vm.ComputerName ((($vm | Get-VMMemory).Startup - $vm.MemoryAssigned) / 1MB)"
         return
     if startup_bytes > vm.assigned_bytes + cluster.free_bytes_on(vm.owner):
         return  # The lab doesn't count on that room either.
-    # A larger size is checked in `memory_checks`.
+    # A larger size is checked in `memory_guards`.
     if vm.memory.settings.dynamic and startup_bytes <= vm.memory.settings.startup_bytes:
         yield f"Assert-Memory $vm.ComputerName ({startup_bytes // MIB} - $vm.MemoryAssigned / 1MB)"
 
@@ -116,7 +116,7 @@ def _memory_on_target(commands: WrittenLines) -> Iterator[str]:
     target = getattr(commands.request, "to", vm.owner)
     needs_more = vm.assigned_bytes < vm.memory.settings.startup_bytes <= cluster.free_bytes_on(target)
     if needs_more or source_of(cluster, Input.VM_MEMORY, vm).is_stand_in:
-        yield from checks.has_memory_for(cluster, target, vm, at_start=True)
+        yield from guards.has_memory_for(cluster, target, vm, at_start=True)
 
 
 @NO_WAY_BACK.register(*_STOPS)
@@ -146,7 +146,7 @@ def _checkpoints_without_memory(commands: WrittenLines) -> Iterator[str]:
     # An update loses the memory in checkpoints.
     saved = "Get-VMSnapshot -VM $vm | Where-Object { $_.State -eq 'Saved' -or $_.State -eq 'Running' }"
     if vm := commands.changed_vm:
-        yield checks.count_is(f"checkpoints of {vm.name} with memory", saved, 0)
+        yield guards.count_is(f"checkpoints of {vm.name} with memory", saved, 0)
 
 
 # Volumes, the pool and nodes
@@ -156,7 +156,7 @@ def _is_online(cluster: Cluster, volume_id: VolumeId | None) -> Iterator[str]:
     volume = None if volume_id is None else cluster.volumes[volume_id]
     if volume is not None and not volume.share and volume.state in (VolumeState.DIRECT, VolumeState.REDIRECTED):
         lookup = f"Get-ClusterSharedVolume | {where_name_is(lun_name(cluster, volume.lun))}"
-        yield checks.value_is(f"The state of {volume.name}", f"({lookup}).State", "Online")
+        yield guards.value_is(f"The state of {volume.name}", f"({lookup}).State", "Online")
 
 
 def _volume_of(commands: WrittenLines) -> Volume:
@@ -175,10 +175,10 @@ def _no_other_vm_runs(commands: WrittenLines) -> Iterator[str]:
     cluster = commands.cluster
     volume = _volume_of(commands)
     yield from _is_online(cluster, volume.id)
-    check = f"Assert-NoVMOnVolume {quoted(volume.path)} -Running"
+    guard = f"Assert-NoVMOnVolume {quoted(volume.path)} -Running"
     if saved := quoted_list(cluster.vms[vm].name for vm in users_of(cluster, volume.id)):
-        check += f" -Except {saved}"
-    yield check
+        guard += f" -Except {saved}"
+    yield guard
 
 
 @NO_WAY_BACK.register("Resize-Partition")
@@ -191,7 +191,7 @@ def _partition_is_online(commands: WrittenLines) -> Iterator[str]:
 
 @NO_WAY_BACK.register("Resize-VirtualDisk", "Resize-StorageTier")
 def _pool_is_repaired(commands: WrittenLines) -> Iterator[str]:
-    yield from checks.pool_is_repaired(commands.cluster)
+    yield from guards.pool_is_repaired(commands.cluster)
 
 
 @NO_WAY_BACK.register("Update-ClusterFunctionalLevel", "Update-StoragePool", "Stop-Cluster", "Remove-ClusterNode")

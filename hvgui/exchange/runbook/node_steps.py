@@ -11,7 +11,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.by_cmdlet import WrittenLines
 from hvgui.exchange.runbook.left_behind import left_behind_by
 from hvgui.exchange.runbook.plan import (
@@ -60,22 +60,22 @@ _STOP_MINUTES = 15
 
 
 def taking_out(step: RunbookStep, request: NodeRequest, cluster: Cluster, stopped: Collection[VmId]) -> RunbookStep:
-    """Return the step with checks that the cluster can do without a node that is still a member."""
+    """Return the step with guards that the cluster can do without a node that is still a member."""
     node = cluster.nodes.get(request.node)
     if node is None or not node.is_up:
         return step
-    repaired = checks.pool_can_spare(cluster, node.id, is_paused=node.state is NodeState.PAUSED)
-    return replace(step, before=(*step.before, *checks.is_healthy(cluster, stopped), *repaired), takes_node_out=True)
+    repaired = guards.pool_can_spare(cluster, node.id, is_paused=node.state is NodeState.PAUSED)
+    return replace(step, before=(*step.before, *guards.is_healthy(cluster, stopped), *repaired), takes_node_out=True)
 
 
 def draining_by_hand(step: RunbookStep, cluster: Cluster, node: NodeId) -> RunbookStep:
     """Return the step in which a person drains a node, takes it down and brings it back."""
     names = (node_name(cluster, node),)
     state = "Paused" if cluster.nodes[node].state is NodeState.PAUSED else "Up"
-    is_back = checks.node_is(cluster, node, state)
+    is_back = guards.node_is(cluster, node, state)
     return replace(
         step,
-        before=(*step.before, *checks.has_no_unclustered_vms(cluster, node)),
+        before=(*step.before, *guards.has_no_unclustered_vms(cluster, node)),
         after=(is_back, *step.after),
         patience_minutes=RESTART_MINUTES,
         takes_down=names if is_2012(cluster) else (),
@@ -93,10 +93,10 @@ def drain_step(
 def draining_first(
     step: RunbookStep, cluster: Cluster, node: NodeId, stopped: Collection[VmId], *, is_placed: bool
 ) -> RunbookStep:
-    """Return the step that stops a Cluster service, with the checks of the drain that its commands begin with."""
+    """Return the step that stops a Cluster service, with the guards of the drain that its commands begin with."""
     drain = drain_step(cluster, node, stopped, is_placed=is_placed)
     # A step that is repeated after a failed drain finds its node paused.
-    others = (line for line in step.before if line != checks.node_is(cluster, node, "Up"))
+    others = (line for line in step.before if line != guards.node_is(cluster, node, "Up"))
     warnings = (*drain.warnings, *_staying_warnings(cluster, node))
     return replace(
         step,
@@ -141,18 +141,18 @@ def batch_drain_step(
     `notes_vms`, the script notes where the VMs were, to move them back. The drives of the nodes in `with_drives` are in
     storage maintenance mode afterward. `is_placed` says whether the real nodes are certain to have the lab's VMs.
     """
-    offline = [checks.vm_is(cluster, vm, "Offline") for vm in stops]
+    offline = [guards.vm_is(cluster, vm, "Offline") for vm in stops]
     run = steps(
         *_undo_drain(cluster, nodes),
         *(_stop_command(cluster, stop) for stop in stops.values()),
-        *(f"Wait-For {{ {check} }} {_STOP_MINUTES}" for check in offline),
+        *(f"Wait-For {{ {guard} }} {_STOP_MINUTES}" for guard in offline),
         f"Save-Home {node_list(cluster, nodes)}" if notes_vms else "",
         *_drain_commands(cluster, nodes, only_running=bool(stops)),
         *(f"Start-StorageMaintenance {node_list(cluster, (node,))}" for node in with_drives),
     )
-    in_maintenance = (checks.storage_maintenance_is(cluster, node, "On") for node in with_drives)
+    in_maintenance = (guards.storage_maintenance_is(cluster, node, "On") for node in with_drives)
     bound = (vm for node in nodes for vm in bound_vms(cluster, node))
-    still_online = checks.is_healthy(cluster, dict.fromkeys((*stopped, *stops, *bound)))[0]
+    still_online = guards.is_healthy(cluster, dict.fromkeys((*stopped, *stops, *bound)))[0]
     staying_bytes = sum(cluster.vms[vm].assigned_bytes for vm in stops)
     title = f"Drain {node_title(cluster, nodes)}"
     if stops:
@@ -165,10 +165,10 @@ def batch_drain_step(
         unattended_commands(run),
         (
             *_are_not_paused(cluster, nodes),
-            *checks.can_be_drained(cluster, *nodes, staying_bytes=staying_bytes),
+            *guards.can_be_drained(cluster, *nodes, staying_bytes=staying_bytes),
             *_waits_before_drain(cluster, nodes),
             "Wait-Moves",
-            *checks.is_healthy(cluster, (*stopped, *stops)),
+            *guards.is_healthy(cluster, (*stopped, *stops)),
             *_space_for_stops(cluster, stops),
             *_last_guard(cluster, nodes, stops, is_placed=is_placed),
         ),
@@ -188,7 +188,7 @@ def batch_drain_step(
 def _are_not_paused(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:
     """A node that is paused before the first attempt is somebody else's, and mustn't be resumed for a new drain."""
     if up := [node for node in nodes if cluster.nodes[node].state is NodeState.UP]:
-        yield checks.on_first_attempt(nodes_are(cluster, up, "Up"))
+        yield guards.on_first_attempt(nodes_are(cluster, up, "Up"))
 
 
 def _space_for_stops(cluster: Cluster, stops: Mapping[VmId, VmRequest]) -> Iterator[str]:
@@ -205,7 +205,7 @@ def _last_guard(
 ) -> Iterator[str]:
     if is_2012(cluster):
         moving = [vm for node in nodes for vm in still_there(cluster, node)] if is_placed else None
-        yield f"{checks.moves_are_as_forecast(cluster, moving, stops)} -On {node_list(cluster, nodes)}"
+        yield f"{guards.moves_are_as_forecast(cluster, moving, stops)} -On {node_list(cluster, nodes)}"
 
 
 def _stopped_by_move_type(cluster: Cluster, nodes: Sequence[NodeId], stops: Collection[VmId]) -> list[VirtualMachine]:
@@ -223,21 +223,21 @@ def _move_type_warnings(cluster: Cluster, title: str, stopping: Sequence[Virtual
 def _guards_of_roles(cluster: Cluster, moving: Collection[VirtualMachine]) -> Iterator[str]:
     if moving and is_2012(cluster):
         roles = quoted_list(vm.role_name for vm in moving)
-        yield f"{checks.moves_are_as_forecast(cluster, moving)} -Among {roles}"
+        yield f"{guards.moves_are_as_forecast(cluster, moving)} -Among {roles}"
 
 
 def guarding_failback(step: RunbookStep, cluster: Cluster, returning: Collection[VirtualMachine]) -> RunbookStep:
     """Return the step that resumes a node, with the last guard for the VMs that fail back to it."""
     if not returning or not is_2012(cluster):
         return step
-    others = (line for line in step.before if not line.startswith(checks.NONE_SAVED))
+    others = (line for line in step.before if not line.startswith(guards.NONE_SAVED))
     return replace(step, before=(*others, *_guards_of_roles(cluster, returning)))
 
 
 def _waits_before_drain(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:
     if is_2012(cluster):
         names = node_list(cluster, nodes)
-        yield f"Wait-PoolToDrain {names}{checks.offline_disks(cluster)}"
+        yield f"Wait-PoolToDrain {names}{guards.offline_disks(cluster)}"
         yield f"Wait-Backup {names}"
         yield f"Wait-Merge -On {names}"
 
@@ -245,7 +245,7 @@ def _waits_before_drain(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[s
 def _undo_drain(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:
     """Resume the nodes that a failed drain has left paused."""
     if is_2012(cluster):
-        yield f"{UNDO_DRAIN} {node_list(cluster, nodes)}{checks.offline_disks(cluster)}"
+        yield f"{UNDO_DRAIN} {node_list(cluster, nodes)}{guards.offline_disks(cluster)}"
     else:
         yield from (if_paused(cluster, node, on_node(cluster, "Resume-ClusterNode", node)) for node in nodes)
 
@@ -277,7 +277,7 @@ def _stop_command(cluster: Cluster, stop: VmRequest) -> str:
 
 def are_drained(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[str, ...]:
     """Check that nodes are paused and have no running VMs that could leave."""
-    return (nodes_are(cluster, nodes, "Paused"), *(checks.is_drained(cluster, node) for node in nodes))
+    return (nodes_are(cluster, nodes, "Paused"), *(guards.is_drained(cluster, node) for node in nodes))
 
 
 def nodes_are(cluster: Cluster, nodes: Sequence[NodeId], state: str) -> str:
@@ -306,8 +306,8 @@ def storage_mode_step(cluster: Cluster, request: StorageMaintenanceRequest, *, i
     is_on = isinstance(request, EnableStorageMaintenance)
     name = quoted(node_name(cluster, node))
     run = (f"Start-StorageMaintenance {name}",) if is_on else end_of_storage_mode(name)
-    before = checks.pool_can_spare(cluster, node, is_paused=is_paused) if is_on else ()
-    after = (checks.storage_maintenance_is(cluster, node, "On" if is_on else "Off"),)
+    before = guards.pool_can_spare(cluster, node, is_paused=is_paused) if is_on else ()
+    after = (guards.storage_maintenance_is(cluster, node, "On" if is_on else "Off"),)
     if not is_on and node in cluster.pool.drained:
         return RunbookStep(request.title(cluster), (f"Stop-StorageMaintenance {name} -IfOwn",))  # the resume ends it
     return with_hosts(RunbookStep(request.title(cluster), run, before, after, 15, takes_node_out=is_on), cluster)
@@ -317,7 +317,7 @@ def ending_storage_mode(resume: RunbookStep, cluster: Cluster, node: NodeId) -> 
     """Return the step that resumes a node whose drives are out of the pool since its drain."""
     name = quoted(node_name(cluster, node))
     run = (f"Stop-StorageMaintenance {name} -IfOwn", *resume.run, f"Clear-StorageMaintenance {name}")
-    return replace(resume, run=run, after=(*resume.after, checks.storage_maintenance_is(cluster, node, "Off")))
+    return replace(resume, run=run, after=(*resume.after, guards.storage_maintenance_is(cluster, node, "Off")))
 
 
 def end_of_storage_mode(name: str) -> tuple[str, ...]:

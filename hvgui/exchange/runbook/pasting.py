@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.runbook.library import definitions_for, for_host
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep, code_of, constant_assignments, with_unique_parameters
-from hvgui.exchange.runbook.preflight import checks_before_copy
+from hvgui.exchange.runbook.preflight import guards_before_copy
 from hvgui.exchange.runbook.script import IS_CONSTRAINED, IS_POWERSHELL_7
 from hvgui.exchange.runbook.standalone import StandaloneSteps
 from hvgui.requests.core.cmdlet_modules import qualified
@@ -49,7 +49,7 @@ def copied_steps(planned: Sequence[RunbookStep], cluster: Cluster, values: Mappi
     if all(step.is_by_hand and not step.before for step in planned):
         return steps(*(line for step in planned for line in step.run if line.startswith("#")))
     lines = list(_questions(planned, values or {}))
-    lines += checks_before_copy(planned, cluster)
+    lines += guards_before_copy(planned, cluster)
     if any("Assert-StillOnline" in line for step in planned for line in (*step.before, *step.after)):
         lines.append("Add-OnlineRoles 'Online'")
     for step in planned:
@@ -80,7 +80,7 @@ def _plain_text(requests: Sequence[RequestInLab]) -> str:
     for made in requests:
         texts.append(made.statements())
         count += statement_count(texts[-1])
-        # Setting a property can fail without an error, so it needs its checks.
+        # Setting a property can fail without an error, so it needs its guards.
         if count > 1 or any(constant_assignments(commands_of(texts[-1]))):
             return ""
     return for_console(steps(*texts))

@@ -171,14 +171,14 @@ class Dependency(msgspec.Struct, frozen=True):
 
 
 class RunbookStep(msgspec.Struct, frozen=True):
-    """One step of a runbook. Its checks and commands are lines of PowerShell."""
+    """One step of a runbook. Its guards and commands are lines of PowerShell."""
 
     title: str
     run: tuple[str, ...]
     before: tuple[str, ...] = ()
-    """Conditions that must hold before it runs."""
+    """The guards that must pass before it runs."""
     after: tuple[str, ...] = ()
-    """Conditions to wait for after it has run."""
+    """The guards to wait for after it has run."""
     patience_minutes: int = 5
     """How long to wait for them."""
     number: int = 0
@@ -210,7 +210,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     stops_vms: bool = False
     """Whether those lines also apply when a later step fails."""
     early: tuple[str, ...] = ()
-    """Those of its conditions that the preflight already checks."""
+    """Those of its guards that the preflight already checks."""
     depends_on: tuple[Dependency, ...] = ()
     interruptions: tuple[Interruption, ...] = ()
     restores: tuple[VmId, ...] = ()
@@ -288,7 +288,7 @@ class Runbook(msgspec.Struct, frozen=True):
     left_out: tuple[str, ...]
     """Requests from the rehearsal that aren't in the runbook, each with the reason."""
     final_checks: tuple[str, ...]
-    """Conditions that must hold at the end, as PowerShell."""
+    """The guards that must pass at the end, as PowerShell."""
     final_nodes: tuple[FinalNode, ...]
     window: str = ""
     """The window of the maintenance plan: `Sat 22:00 to Sun 03:00`. Empty: the runbook comes from a rehearsal."""
@@ -300,7 +300,7 @@ class Runbook(msgspec.Struct, frozen=True):
     weak_drives: tuple[str, ...] = ()
     """A clause for each drive with a health warning, which stops the preflight."""
     preflight: tuple[str, ...] = ()
-    """The checks before the first step, as PowerShell."""
+    """The guards before the first step, as PowerShell."""
     unfinished: tuple[str, ...] = ()
     """The titles of the requests that are only left out because they are still in progress."""
     host_product: str = ""

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.versions import release_of
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.sections.nodes_and_hosts import first_build
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.plan import RunbookStep, code_of
 from hvgui.requests.balancing.load_balancing import BALANCER_MODES
 from hvgui.requests.checks.drain_checks import bound_vms, not_clustered
@@ -36,23 +36,23 @@ _MINUTES_PER_DRAIN = 60
 _STATES = {NodeState.UP: "Up", NodeState.PAUSED: "Paused"}
 
 
-def preflight_checks(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
+def preflight_guards(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
     """Yield the lines of the preflight for a lab's cluster, as it is before the first step and after the last."""
     if cluster.is_standalone:
-        yield _check("Host", "-Always", "Assert-Host")
+        yield _guard("Host", "-Always", "Assert-Host")
         return
     yield from _with_list("Nodes", "-AtStart", "Test-Nodes", list(_nodes(cluster)))
     is_restored = not cluster.quorum.share_up and at_end.quorum.share_up  # by a step
-    yield _check("Witness", "-Advice" if is_restored else "-AtStart", checks.has_witness(cluster))
+    yield _guard("Witness", "-Advice" if is_restored else "-AtStart", guards.has_witness(cluster))
     if is_2012(cluster):
         yield from _settings(cluster)
-        yield _check("WinRM", "-Always", "Test-WinRM")
-    yield _check("DCOM", "-Always", "Test-Dcom")
-    yield from (_check("Volumes", "-AtStart", check) for check in checks.has_storage(cluster, is_direct=True))
+        yield _guard("WinRM", "-Always", "Test-WinRM")
+    yield _guard("DCOM", "-Always", "Test-Dcom")
+    yield from (_guard("Volumes", "-AtStart", guard) for guard in guards.has_storage(cluster, is_direct=True))
     if cluster.pool.exists:
         yield from _pool(cluster)
     if is_2012(cluster):
-        yield _check("Updater", "", "Test-Updater")
+        yield _guard("Updater", "", "Test-Updater")
         yield _drains(cluster, at_end)
     megabytes = 0
     if is_2012(cluster) and not rests_on_stand_in(cluster, None, Input.VM_MEMORY):
@@ -60,7 +60,7 @@ def preflight_checks(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
     yield from _with_list("VMs", "-Advice", f"Test-Roles -Megabytes {megabytes}", list(_roles(cluster)))
 
 
-def checks_before_copy(planned: Sequence[RunbookStep], cluster: Cluster) -> Iterator[str]:
+def guards_before_copy(planned: Sequence[RunbookStep], cluster: Cluster) -> Iterator[str]:
     """Yield the part of the preflight that concerns copied steps: what stops a runbook from taking a node out.
 
     The steps check the witness and the volumes themselves. Settings and VMs are only compared for a forecast's sake.
@@ -75,15 +75,15 @@ def checks_before_copy(planned: Sequence[RunbookStep], cluster: Cluster) -> Iter
     if is_2012(cluster):
         drain_count = sum(bool(step.drains) for step in risky)
         yield f"$minutesNeeded = {_MINUTES_PER_DRAIN * max(1, drain_count)}"
-        yield _check("Updater", "", "Test-Updater")
+        yield _guard("Updater", "", "Test-Updater")
     yield from _with_list("Nodes", "", "Test-Nodes", list(_nodes(cluster)))
     if any(_USES_DCOM.search(code_of(line)) for step in planned for line in step.run):
         yield "$needsDcom = $true"
-        yield _check("DCOM", "", "Test-Dcom")
+        yield _guard("DCOM", "", "Test-Dcom")
     if cluster.pool.exists:
         yield from _pool(cluster)
     if is_2012(cluster):
-        yield _check("WinRM", "", "Test-WinRM")
+        yield _guard("WinRM", "", "Test-WinRM")
         yield f"$toDrain = @({quoted_list(name for step in planned for name in step.drains)})"
         yield f"$toTakeDown = @({quoted_list(name for step in planned for name in step.takes_down)})"
         yield _drains(cluster, cluster)
@@ -91,20 +91,20 @@ def checks_before_copy(planned: Sequence[RunbookStep], cluster: Cluster) -> Iter
 
 def _drains(cluster: Cluster, at_end: Cluster) -> str:
     known = quoted_list(dict.fromkeys((*_unmovable_vms(cluster, cluster), *_unmovable_vms(at_end, cluster))))
-    return _check("Drains", "", f"Test-Drains {known}".rstrip())
+    return _guard("Drains", "", f"Test-Drains {known}".rstrip())
 
 
 def _call_start(subject: str, switch: str) -> str:
     return f"Test-Ready {quoted(subject)} {switch}".rstrip()
 
 
-def _check(subject: str, switch: str, command: str) -> str:
+def _guard(subject: str, switch: str, command: str) -> str:
     return f"{_call_start(subject, switch)} {{ {command} }}"
 
 
 def _with_list(subject: str, switch: str, command: str, rows: list[str]) -> tuple[str, ...]:
     if not rows:
-        return (_check(subject, switch, command),)
+        return (_guard(subject, switch, command),)
     return (f"{_call_start(subject, switch)} {{", *indented(f"{command} -Planned @(", *indented(*rows), ")"), "}")
 
 
@@ -130,7 +130,7 @@ def _settings(cluster: Cluster) -> Iterator[str]:
 
     def setting(name: str, reading: str, value: int, *, is_known: bool = True) -> str:
         command = f"Test-Setting {quoted(name)} {reading} {value}"
-        return _check("Settings", "-AtStart" if is_known else "-Advice", command)
+        return _guard("Settings", "-AtStart" if is_known else "-Advice", command)
 
     migration = cluster.migration
     if is_2016(cluster):
@@ -141,7 +141,7 @@ def _settings(cluster: Cluster) -> Iterator[str]:
         name = "MaximumParallelMigrations"
         at_once = live_migration_default(cluster)
         yield setting(name, f"(Get-Cluster).{name}", at_once, is_known=migration.simultaneous is not None)
-    threshold = checks.parameter_of(checks.VM_TYPE, "MoveTypeThreshold")
+    threshold = guards.parameter_of(guards.VM_TYPE, "MoveTypeThreshold")
     is_known = migration.move_type_threshold is not None
     yield setting("MoveTypeThreshold", threshold, move_type_threshold(cluster), is_known=is_known)
 
@@ -149,11 +149,11 @@ def _settings(cluster: Cluster) -> Iterator[str]:
 def _pool(cluster: Cluster) -> Iterator[str]:
     # If the lab knows that the pool isn't healthy, its steps repair it or wait for that.
     switch = "-Advice" if unhealthy_problems(cluster) else "-AtStart"
-    yield _check("Pool", switch, f"Test-Pool{checks.offline_disks(cluster)}")
+    yield _guard("Pool", switch, f"Test-Pool{guards.offline_disks(cluster)}")
     nodes = quoted_list(node_name(cluster, node) for node in cluster.pool.nodes)
-    yield _check("Pool", switch, f"Test-FaultDomains {nodes}")
+    yield _guard("Pool", switch, f"Test-FaultDomains {nodes}")
     if cluster.profile.functional_level >= _HEALTH_FAULTS_FROM:
-        yield _check("Faults", switch, "Test-HealthFaults")
+        yield _guard("Faults", switch, "Test-HealthFaults")
 
 
 def _unmovable_vms(cluster: Cluster, first: Cluster) -> Iterator[str]:

@@ -25,10 +25,10 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_p
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.runbook.by_cmdlet import ByCmdlet, WrittenLines
-from hvgui.exchange.runbook.import_checks import scripted_import
+from hvgui.exchange.runbook.import_guards import scripted_import
 from hvgui.exchange.runbook.plan import ONE
 from hvgui.exchange.runbook.step_parts import vms_in
-from hvgui.exchange.runbook.vm_checks import vm_into_variable, vm_lookup
+from hvgui.exchange.runbook.vm_guards import vm_into_variable, vm_lookup
 from hvgui.requests.checks.incoming_vm import folder_of
 from hvgui.requests.checks.space_checks import shortage
 from hvgui.requests.checks.storage_checks import bytes_to_save
@@ -80,7 +80,7 @@ WRITES = ByCmdlet[_Write | _OwnGuard]()
 
 
 def space_guards(commands: WrittenLines) -> list[str]:
-    """Return the checks of free space for a step. Without the Hyper-V module, a person does what writes."""
+    """Return the guards of free space for a step. Without the Hyper-V module, a person does what writes."""
     lines = []
     groups: dict[tuple[str, str], list[_Write]] = {}
     for write in _writes_of(commands):
@@ -98,7 +98,7 @@ def space_guards(commands: WrittenLines) -> list[str]:
 
 
 def space_obstacles(commands: WrittenLines) -> Iterator[str]:
-    """Yield a warning for each place in which the check would already fail in the lab."""
+    """Yield a warning for each place in which the guard would already fail in the lab."""
     for write in _writes_of(commands):
         for place, size_bytes in (write.in_lab or {}).items():
             if lack := shortage(commands.cluster, place, size_bytes):

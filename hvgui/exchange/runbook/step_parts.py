@@ -23,7 +23,7 @@ from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
 
 
 def with_hosts(step: RunbookStep, cluster: Cluster) -> RunbookStep:
-    """Return the step with the servers that its commands and checks name."""
+    """Return the step with the servers that its commands and guards name."""
     texts = literals_and_comments((*step.before, *step.run))
     named = [node for node in cluster.nodes.values() if quoted(node.name) in texts]
     return replace(

@@ -12,16 +12,16 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.runbook import (  # noqa: F401  they register their checks
-    checks,
-    file_checks,
-    memory_checks,
-    migration_checks,
-    name_checks,
-    request_checks,
-    vm_checks,
+from hvgui.exchange.runbook import (  # noqa: F401  they register their guards
+    file_guards,
+    guards,
+    memory_guards,
+    migration_guards,
+    name_guards,
+    request_guards,
+    vm_guards,
 )
-from hvgui.exchange.runbook.add_disk_checks import commands_with_cleanup
+from hvgui.exchange.runbook.add_disk_guards import commands_with_cleanup
 from hvgui.exchange.runbook.address_guards import ADDRESS_GUARDS
 from hvgui.exchange.runbook.by_cmdlet import WrittenLines
 from hvgui.exchange.runbook.by_request import ByRequest
@@ -235,11 +235,11 @@ def step_of(
     now_ns: int | None = 0,
     stopped: Collection[VmId] = (),
 ) -> RunbookStep:
-    """Return the step for a request, which `with_result_checks` completes.
+    """Return the step for a request, which `with_result_guards` completes.
 
     `cluster` is the state before the request. `is_placed` says whether its VM, or those of its node, are certain to be
     there in reality. Without `now_ns`, names contain the real time instead of the lab's. For `stopped`, see
-    `checks.is_healthy`.
+    `guards.is_healthy`.
     """
     if isinstance(request, DrainNode):
         return drain_step(cluster, request.node, stopped, is_placed=is_placed)
@@ -251,10 +251,10 @@ def step_of(
     commands = WrittenLines(request, cluster, run)
     before = (
         *_states_before(request, cluster, is_placed=is_placed),
-        *request_checks.preconditions(request, cluster),
+        *request_guards.preconditions(request, cluster),
         *guards_of(commands),
-        *name_checks.new_name_is_free(request, cluster),
-        *vm_checks.is_as_it_was_read(request, cluster),
+        *name_guards.new_name_is_free(request, cluster),
+        *vm_guards.is_as_it_was_read(request, cluster),
         *ADDRESS_GUARDS.of(commands),
         *space_guards(commands),
     )
@@ -263,7 +263,7 @@ def step_of(
         request.title(cluster),
         run,
         tuple(dict.fromkeys(before)),
-        (*_STATES_AFTER.of(request, cluster), *request_checks.cluster_property_checks(run)),
+        (*_STATES_AFTER.of(request, cluster), *request_guards.cluster_property_guards(run)),
         parameters=prompts_of(text),
         forecast=StepForecast(_restart_seconds(request, cluster)),
         remarks=obstacles,
@@ -280,7 +280,7 @@ def step_of(
     if isinstance(request, UpdateFunctionalLevel) and cluster.pool.exists:
         # The level alone doesn't tell a continued run whether the pool was updated too.
         level = f"if ((Get-Cluster).ClusterFunctionalLevel -le {cluster.profile.functional_level}) {{ {run[0]} }}"
-        updated = checks.value_is("The pool", "$script:noted.pool", "updated")
+        updated = guards.value_is("The pool", "$script:noted.pool", "updated")
         step = replace(step, run=(level, *run[1:], "Save-Value 'updated' -Of 'pool'"), after=(*step.after, updated))
     return with_switch_parameters(with_folder_parameters(with_hosts(step, cluster), cluster), cluster)
 
@@ -295,7 +295,7 @@ def _completed_for_node(
         step = taking_out(step, request, cluster, stopped)
     if isinstance(request, ShutDownNode | EvictNode) and _has_power(cluster, request.node):
         # An evicted node loses the shared volumes, also under its own VMs.
-        step = replace(step, before=(*step.before, *checks.has_no_unclustered_vms(cluster, request.node)))
+        step = replace(step, before=(*step.before, *guards.has_no_unclustered_vms(cluster, request.node)))
         step = replace(step, takes_down=(node_name(cluster, request.node),))
     if isinstance(request, ShutDownNode):
         names = (node_name(cluster, request.node),)
@@ -306,7 +306,7 @@ def _completed_for_node(
         step = ending_storage_mode(step, cluster, request.node)
     if isinstance(request, ResumeNode) and request.failback:
         step = guarding_failback(step, cluster, [cluster.vms[vm] for vm in drained_vms(cluster, request.node)])
-        after = (*step.after, checks.is_healthy(cluster, stopped)[0])
+        after = (*step.after, guards.is_healthy(cluster, stopped)[0])
         step = replace(step, run=(*step.run, "Wait-Moves -JustAsked"), after=after, patience_minutes=60)
     if isinstance(request, StartClusterService | PowerOnNode):
         step = resuming_after_stop(step, cluster, request.node)
@@ -346,7 +346,7 @@ def _commands(request: Request, cluster: Cluster, now_ns: int | None, *, is_plac
     return text
 
 
-def with_result_checks(
+def with_result_guards(
     step: RunbookStep,
     request: Request,
     before: Cluster,
@@ -355,15 +355,15 @@ def with_result_checks(
     *,
     written_for: Cluster | None = None,
 ) -> RunbookStep:
-    """Return the step with checks for what its request changed in the lab.
+    """Return the step with guards for what its request changed in the lab.
 
     `vm` is the VM that it affects or created. `written_for` is the cluster whose names the commands use, if that
     is an earlier one than `before`.
     """
-    results = list(request_checks.cluster_result_checks(request, before, after))
+    results = list(request_guards.cluster_result_guards(request, before, after))
     if vm is not None:
         old = before.vms.get(vm)
-        results += vm_checks.vm_result_checks(request, old, before, vm, after)
+        results += vm_guards.vm_result_guards(request, old, before, vm, after)
     changed_vms = (vm, *(getattr(request, "vms", None) or ()))
     ids = role_ids(before, vms_in(request, before)) | role_ids(after, changed_vms)
     if written_for is not None:
@@ -399,26 +399,26 @@ def _clustered_vm(request: Request, cluster: Cluster) -> VirtualMachine | None:
 
 
 def _states_before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[str]:
-    """Return the conditions that must hold before a request."""
+    """Return the guards that must pass before a request."""
     vm = _clustered_vm(request, cluster)
     if vm is not None:
-        yield checks.vm_is(cluster, vm.id, on=vm.owner if is_placed else None)
+        yield guards.vm_is(cluster, vm.id, on=vm.owner if is_placed else None)
     yield from _STATES_BEFORE.of(request, cluster, is_placed)
 
 
 @_STATES_BEFORE.register(LiveMigrate, QuickMigrate, MoveVm)
 def _target_is_ready(request: LiveMigrate | QuickMigrate | MoveVm, cluster: Cluster, _is_placed: bool) -> Iterator[str]:
     if (vm := _clustered_vm(request, cluster)) is not None:
-        yield checks.node_is(cluster, request.to, "Up")
+        yield guards.node_is(cluster, request.to, "Up")
         if vm.state.holds_memory:
-            yield from checks.has_memory_for(cluster, request.to, vm)
-        yield from checks.has_storage(cluster)
+            yield from guards.has_memory_for(cluster, request.to, vm)
+        yield from guards.has_storage(cluster)
 
 
 @_STATES_BEFORE.register(StartVm)
 def _node_has_memory(request: StartVm, cluster: Cluster, is_placed: bool) -> Iterator[str]:
     if is_placed and (vm := _clustered_vm(request, cluster)) is not None:
-        yield from checks.has_memory_for(cluster, vm.owner, vm, at_start=True)
+        yield from guards.has_memory_for(cluster, vm.owner, vm, at_start=True)
 
 
 @_STATES_BEFORE.register(NodeRequest)
@@ -428,13 +428,13 @@ def _node_is_as_in_lab(request: NodeRequest, cluster: Cluster, _is_placed: bool)
         return
     states = {NodeState.UP: "Up", NodeState.PAUSED: "Paused", NodeState.DOWN: "Down"}
     if state := states.get(cluster.nodes[request.node].state):
-        yield checks.node_is(cluster, request.node, state)
+        yield guards.node_is(cluster, request.node, state)
 
 
 @_STATES_BEFORE.register(EvictNode)
 def _node_is_empty(request: EvictNode, cluster: Cluster, _is_placed: bool) -> Iterator[str]:
     if _is_member(cluster, request.node):
-        yield checks.is_drained(cluster, request.node)
+        yield guards.is_drained(cluster, request.node)
 
 
 def _has_power(cluster: Cluster, node: NodeId) -> bool:
@@ -449,24 +449,24 @@ def _is_member(cluster: Cluster, node: NodeId) -> bool:
 def _role_has_moved(request: LiveMigrate | QuickMigrate | MoveVm, cluster: Cluster) -> Iterator[str]:
     if (vm := _clustered_vm(request, cluster)) is not None:
         starts = isinstance(request, MoveVm) and request.then_start
-        yield checks.vm_is(cluster, vm.id, "Online" if starts else "", request.to)
+        yield guards.vm_is(cluster, vm.id, "Online" if starts else "", request.to)
 
 
 @_STATES_AFTER.register(*_ENDS_ONLINE, *_ENDS_OFFLINE)
 def _role_has_state(request: VmRequest | ResizeVm | RestartWithMemory, cluster: Cluster) -> Iterator[str]:
     if (vm := _clustered_vm(request, cluster)) is not None:
         state = "Online" if isinstance(request, _ENDS_ONLINE) else "Offline"
-        yield checks.vm_is(cluster, vm.id, state)
+        yield guards.vm_is(cluster, vm.id, state)
 
 
 @_STATES_AFTER.register(PauseNode)
 def _node_is_paused(request: PauseNode, cluster: Cluster) -> Iterator[str]:
-    yield checks.node_is(cluster, request.node, "Paused")
+    yield guards.node_is(cluster, request.node, "Paused")
 
 
 @_STATES_AFTER.register(ResumeNode, AddNode)
 def _node_is_up(request: ResumeNode | AddNode, cluster: Cluster) -> Iterator[str]:
-    yield checks.node_is(cluster, request.node, "Up")
+    yield guards.node_is(cluster, request.node, "Up")
 
 
 @_STATES_AFTER.register(RestoreWitnessShare)
@@ -477,23 +477,23 @@ def _witness_is_online(_request: RestoreWitnessShare, _cluster: Cluster) -> Iter
 @_STATES_AFTER.register(StartClusterService, ClearQuarantine, ForceQuorum, PowerOnNode)
 def _node_has_joined(request: NodeRequest, cluster: Cluster) -> Iterator[str]:
     is_paused = request.node in cluster.nodes and cluster.nodes[request.node].resumes_paused
-    yield checks.node_is(cluster, request.node, "'Up', 'Paused'" if is_paused else "Up")
+    yield guards.node_is(cluster, request.node, "'Up', 'Paused'" if is_paused else "Up")
 
 
 @_STATES_AFTER.register(EvictNode)
 def _node_has_left(request: EvictNode, cluster: Cluster) -> Iterator[str]:
     name = node_name(cluster, request.node)
-    yield checks.value_is(f"The membership of {name}", f"(Test-Member {quoted(name)})", False)
+    yield guards.value_is(f"The membership of {name}", f"(Test-Member {quoted(name)})", False)
 
 
 @_STATES_AFTER.register(StopClusterService, ShutDownNode)
 def _node_is_down(request: NodeRequest, cluster: Cluster) -> Iterator[str]:
     if _is_member(cluster, request.node):
-        yield checks.node_is(cluster, request.node, "Down")
+        yield guards.node_is(cluster, request.node, "Down")
 
 
 @_STATES_AFTER.register(ShutDownNode)
 def _server_is_off(request: ShutDownNode, cluster: Cluster) -> Iterator[str]:
     name = node_name(cluster, request.node)
     answers = f"(Test-Connection -ComputerName {quoted(name)} -Count 1 -Quiet)"
-    yield checks.value_is(f"The ping response from {name}", answers, False)
+    yield guards.value_is(f"The ping response from {name}", answers, False)

@@ -20,7 +20,7 @@ from hvgui.exchange.runbook.pasting import copied_steps
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.exchange.runbook.script import assignments, single_step_script
 from hvgui.exchange.runbook.standalone import standalone
-from hvgui.exchange.runbook.steps import step_of, with_result_checks
+from hvgui.exchange.runbook.steps import step_of, with_result_guards
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.forecasts.forecast import forecast
@@ -138,7 +138,7 @@ def proposal_without_forecast(requests: Sequence[Request], cluster: Cluster) -> 
     for request in requests:
         vm = kind_for(request).vm_of(request, cluster)
         vm_id = None if vm is None else vm.id
-        step = with_result_checks(step_of(request, cluster), request, cluster, cluster, vm_id)
+        step = with_result_guards(step_of(request, cluster), request, cluster, cluster, vm_id)
         proposals.append(_proposal(request, StepTrial(replace(step, number=1), cluster, cluster, {}), {}))
     return _combined(proposals, cluster, {})
 

@@ -69,7 +69,7 @@ SUBJECTS = {
     "quorum": Subject(("cluster/rules/quorum.py", "cluster/rules/fault_domains.py"), ("tests/cluster/rules",)),
     "pool": Subject(("cluster/rules/storage/pool_health.py",), ("tests/cluster/rules",)),
     "runbook": Subject(
-        tuple(f"exchange/runbook/{name}.py" for name in ("checks", "request_checks", "vm_checks", "plan")),
+        tuple(f"exchange/runbook/{name}.py" for name in ("guards", "request_guards", "vm_guards", "plan")),
         ("tests/exchange/runbook/test_check_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
     ),
     "gate": Subject(

@@ -48,7 +48,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.units import GIB, MIB, TIB
-from hvgui.exchange.runbook import checks, request_checks, vm_checks
+from hvgui.exchange.runbook import guards, request_guards, vm_guards
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule
 from hvgui.requests.failover.failover_policy import RemoveGroupSet, SetGroupSet
@@ -110,35 +110,35 @@ def pool() -> Cluster:
 
 def test_checks_of_nodes() -> None:
     cluster = change_nodes(cluster_of(nodes=4), 3, state=NodeState.PAUSED)
-    assert checks.node_is(cluster, NODE2, "Up") == "Assert-Node 'NODE2' Up"
-    assert checks.script_runs_elsewhere(cluster, NODE2) == "Assert-Elsewhere 'NODE2'"
-    sizes = [checks.has_memory(cluster, NODE2, size_bytes) for size_bytes in (MIB, MIB + 1)]
+    assert guards.node_is(cluster, NODE2, "Up") == "Assert-Node 'NODE2' Up"
+    assert guards.script_runs_elsewhere(cluster, NODE2) == "Assert-Elsewhere 'NODE2'"
+    sizes = [guards.has_memory(cluster, NODE2, size_bytes) for size_bytes in (MIB, MIB + 1)]
     assert sizes == ["Assert-Memory 'NODE2' 1", "Assert-Memory 'NODE2' 2"]
-    assert list(checks.can_be_drained(cluster, NODE1)) == [
+    assert list(guards.can_be_drained(cluster, NODE1)) == [
         "Assert-Node 'NODE1' 'Up', 'Paused'",
         "Assert-Node 'NODE2', 'NODE3' Up",
         "Assert-Room -For 'NODE1' -On 'NODE2', 'NODE3'",
     ]
-    *_, room = checks.can_be_drained(cluster, NODE1, NODE2, staying_bytes=GIB)
+    *_, room = guards.can_be_drained(cluster, NODE1, NODE2, staying_bytes=GIB)
     assert room == "Assert-Room -For 'NODE1', 'NODE2' -On 'NODE3' -StayingMegabytes 1024"
-    assert len(list(checks.can_be_drained(cluster, NODE1, NODE2, NODE3))) == 1
+    assert len(list(guards.can_be_drained(cluster, NODE1, NODE2, NODE3))) == 1
 
 
 def test_drained_node_may_keep_the_vms_that_stayed_in_the_rehearsal() -> None:
     cluster = lab(replace(VM, possible_owners=(NODE1,), role="Role"), vm_on(NODE1, 1, highly_available=False))
-    drained = [checks.is_drained(cluster, node) for node in (NODE1, NODE2)]
+    drained = [guards.is_drained(cluster, node) for node in (NODE1, NODE2)]
     assert drained == ["Assert-Drained 'NODE1' -Except 'Role'", "Assert-Drained 'NODE2'"]
-    assert checks.has_no_unclustered_vms(cluster, NODE1) == ("Assert-NoLocalVM 'NODE1' -Except 'VM01'",)
-    assert checks.has_no_unclustered_vms(cluster, NODE2) == ("Assert-NoLocalVM 'NODE2'",)
-    assert checks.has_no_unclustered_vms(lab(release=OLD), NODE1) == ()
+    assert guards.has_no_unclustered_vms(cluster, NODE1) == ("Assert-NoLocalVM 'NODE1' -Except 'VM01'",)
+    assert guards.has_no_unclustered_vms(cluster, NODE2) == ("Assert-NoLocalVM 'NODE2'",)
+    assert guards.has_no_unclustered_vms(lab(release=OLD), NODE1) == ()
 
 
 def test_checks_of_roles_and_names() -> None:
     cluster = lab(VM, vm_on(NODE1, 1, state=VmState.SAVED))
-    assert [checks.vm_is(cluster, vm) for vm in (0, 1)] == ["Assert-Role 'VM00' Online", "Assert-Role 'VM01' Offline"]
-    assert checks.vm_is(cluster, 1, "Online", NODE1) == "Assert-Role 'VM01' Online -On 'NODE1'"
-    assert vm_checks.name_is_free(cluster, "A") == ("Assert-Value 'The number of VMs named A' (Get-VMCount 'A') 0",)
-    assert vm_checks.name_is_free(lab(release=OLD), "A") == ()
+    assert [guards.vm_is(cluster, vm) for vm in (0, 1)] == ["Assert-Role 'VM00' Online", "Assert-Role 'VM01' Offline"]
+    assert guards.vm_is(cluster, 1, "Online", NODE1) == "Assert-Role 'VM01' Online -On 'NODE1'"
+    assert vm_guards.name_is_free(cluster, "A") == ("Assert-Value 'The number of VMs named A' (Get-VMCount 'A') 0",)
+    assert vm_guards.name_is_free(lab(release=OLD), "A") == ()
 
 
 @pytest.mark.parametrize(
@@ -152,13 +152,13 @@ def test_checks_of_roles_and_names() -> None:
 )
 def test_volumes_must_be_as_good_as_in_the_lab(changes: dict[str, Any], usual: str, direct: str) -> None:
     cluster = change(lab(VM), lab().volumes[0], **changes)
-    assert checks.has_storage(cluster) == (usual,) * bool(usual)
-    assert checks.is_healthy(cluster, [0]) == (
+    assert guards.has_storage(cluster) == (usual,) * bool(usual)
+    assert guards.is_healthy(cluster, [0]) == (
         "Assert-StillOnline 'VM00'",
         "Assert-Witness -Required",
         *[direct] * bool(direct),
     )
-    assert (checks.is_healthy(cluster, [])[0], checks.offline_disks(cluster)) == ("Assert-StillOnline", "")
+    assert (guards.is_healthy(cluster, [])[0], guards.offline_disks(cluster)) == ("Assert-StillOnline", "")
 
 
 @pytest.mark.parametrize(
@@ -166,20 +166,20 @@ def test_volumes_must_be_as_good_as_in_the_lab(changes: dict[str, Any], usual: s
     [("2025", QuorumModel.NODE_MAJORITY, False), (OLD, None, False), (OLD, QuorumModel.NODE_AND_DISK, True)],
 )
 def test_witness_is_required_if_the_lab_counts_on_it(release: str, model: QuorumModel, is_required: bool) -> None:
-    found = checks.has_witness(lab(release=release, quorum=QuorumSettings(model)))
+    found = guards.has_witness(lab(release=release, quorum=QuorumSettings(model)))
     assert found == "Assert-Witness" + " -Required" * is_required
 
 
 def test_checks_of_the_pool() -> None:
     cluster, paused = pool(), ("Wait-Pool -Paused", "Assert-OtherDrives 'NODE1'")
-    assert checks.pool_can_spare(cluster, NODE1, is_paused=False) == checks.pool_is_repaired(cluster) == ("Wait-Pool",)
-    assert checks.pool_can_spare(cluster, NODE1, is_paused=True) == paused
-    assert checks.pool_can_spare(lab(), NODE1, is_paused=True) == paused[:1]
-    assert checks.pool_can_spare(change(pool(), pool().pool, in_maintenance=(NODE1,)), NODE1, is_paused=False) == paused
-    assert checks.pool_is_repaired(lab(release=OLD)) == ()
+    assert guards.pool_can_spare(cluster, NODE1, is_paused=False) == guards.pool_is_repaired(cluster) == ("Wait-Pool",)
+    assert guards.pool_can_spare(cluster, NODE1, is_paused=True) == paused
+    assert guards.pool_can_spare(lab(), NODE1, is_paused=True) == paused[:1]
+    assert guards.pool_can_spare(change(pool(), pool().pool, in_maintenance=(NODE1,)), NODE1, is_paused=False) == paused
+    assert guards.pool_is_repaired(lab(release=OLD)) == ()
     change(cluster, cluster.volumes[1], state=VolumeState.OFFLINE)
-    assert checks.pool_is_repaired(cluster) == ("Wait-Pool -Offline 'Cluster Virtual Disk (Volume2)'",)
-    assert checks.storage_maintenance_is(cluster, NODE2, "On") == (
+    assert guards.pool_is_repaired(cluster) == ("Wait-Pool -Offline 'Cluster Virtual Disk (Volume2)'",)
+    assert guards.storage_maintenance_is(cluster, NODE2, "On") == (
         "Assert-Value 'The storage maintenance mode of NODE2' (Get-StorageMaintenance 'NODE2') 'On'"
     )
 
@@ -187,13 +187,13 @@ def test_checks_of_the_pool() -> None:
 @pytest.mark.parametrize(
     ("value", "written"), [("It's", "'It''s'"), (1, "1"), (True, "$true"), (["a", "b"], "@('a', 'b')")]
 )
-def test_values_are_written_as_powershell(value: checks.Expected, written: str) -> None:
-    assert checks.value_is("What", "$it", value) == f"Assert-Value 'What' $it {written}"
+def test_values_are_written_as_powershell(value: guards.Expected, written: str) -> None:
+    assert guards.value_is("What", "$it", value) == f"Assert-Value 'What' $it {written}"
 
 
 def test_properties_that_commands_set_are_read_back() -> None:
     commands = [f"(Get-Cluster).{change}" for change in ("Name = 'B'", "EnableSharedVolumes = 'Enabled'", "Delay = 5")]
-    assert list(request_checks.cluster_property_checks(commands)) == [
+    assert list(request_guards.cluster_property_guards(commands)) == [
         "Assert-Value 'EnableSharedVolumes' (Get-Cluster).EnableSharedVolumes @('Enabled', 'Enabled/NoticeRead')"
         " -OneOf",
         "Assert-Value 'Delay' (Get-Cluster).Delay 5",
@@ -209,9 +209,9 @@ def around(request: Request, before: Cluster, *changed: Any) -> list[str]:
     for record in changed:
         after.put(record)
     return [
-        *request_checks.preconditions(request, before),
+        *request_guards.preconditions(request, before),
         "...",
-        *request_checks.cluster_result_checks(request, before, after),
+        *request_guards.cluster_result_guards(request, before, after),
     ]
 
 
@@ -220,9 +220,9 @@ def on_vm(request: Request, old: VirtualMachine | None, new: VirtualMachine | No
     other = vm_on(NODE2, 1, disks=(SHARED,), name="Other")
     before, after = (lab(*filter(None, (vm, other)), release=release) for vm in (old, new))
     return [
-        *request_checks.preconditions(request, before),
+        *request_guards.preconditions(request, before),
         "...",
-        *vm_checks.vm_result_checks(request, old, before, 0, after),
+        *vm_guards.vm_result_guards(request, old, before, 0, after),
     ]
 
 

@@ -19,9 +19,9 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.plan import BY_HAND, RunbookStep
-from hvgui.exchange.runbook.request_checks import preconditions
+from hvgui.exchange.runbook.request_guards import preconditions
 from hvgui.exchange.runbook.transcript import compare_transcript
-from hvgui.exchange.runbook.vm_checks import vm_result_checks
+from hvgui.exchange.runbook.vm_guards import vm_result_guards
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
@@ -555,8 +555,8 @@ def test_disk_on_a_lun_is_not_checked_by_its_path_in_the_lab() -> None:
     vm = replace(vm, disks=(vm.disks[0], replace(vm.disks[1], volume=None, lun=SPARE, path="F:\\Data\\data.vhdx")))
     before, delete = Cluster(record_of(vms=(vm,))), DeleteVm(OFF, True)
     assert "Assert-OwnFiles $vm 'delete'" in preconditions(delete, before)
-    gone = vm_result_checks(delete, vm, before, OFF, Cluster(record_of(vms=())))
-    added = vm_result_checks(SetNotes(OFF, ""), replace(vm, disks=()), before, OFF, before)
+    gone = vm_result_guards(delete, vm, before, OFF, Cluster(record_of(vms=())))
+    added = vm_result_guards(SetNotes(OFF, ""), replace(vm, disks=()), before, OFF, before)
     for lines in (gone, added):
         assert "Volume1" in "".join(lines) and "F:" not in "".join(lines)
 

@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
-from hvgui.exchange.runbook.checks import on_first_attempt
+from hvgui.exchange.runbook.guards import on_first_attempt
 from hvgui.exchange.runbook.plan import code_of
 from hvgui.exchange.runbook.standalone import StandaloneSteps
 from hvgui.lab.messages.errors import LabError

@@ -1,4 +1,4 @@
-"""Puts replayed steps together with the preflight and the final checks."""
+"""Puts replayed steps together with the preflight and the final guards."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.rules.storage.pool_health import drive_warning
 from hvgui.cluster.rules.versions import platform_product, platform_title
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, with_unique_parameters
-from hvgui.exchange.runbook.preflight import preflight_checks
+from hvgui.exchange.runbook.preflight import preflight_guards
 from hvgui.lab.batch.runbook_making.replay import RunbookReplay
 from hvgui.requests.checks.pool_checks import heals_by_itself
 from hvgui.requests.core.powershell import is_2012, is_2016, quoted
@@ -26,10 +26,10 @@ def assembled_runbook(
     steps = [_renumbered(step, number) for number, step in enumerate(replayed_steps, start=1)]
     states = {node.id: replay.nodes.state_of(node) for node in cluster.nodes.values()}
     states |= dict.fromkeys(replay.failed_nodes, NodeState.UP)
-    final_checks = list(_final_checks(cluster, replay.stopped(), states))
+    final_guards = list(_final_guards(cluster, replay.stopped(), states))
     if replay.nodes.lacks_witness:
-        witness_check = checks.has_witness(cluster)
-        final_checks = [line for line in final_checks if line != witness_check]
+        witness_guard = guards.has_witness(cluster)
+        final_guards = [line for line in final_guards if line != witness_guard]
     return Runbook(
         title=cluster.name,
         cluster=cluster.name,
@@ -41,9 +41,9 @@ def assembled_runbook(
         inventory=cluster.collected[:10],
         steps=tuple(with_unique_parameters(steps)),
         left_out=tuple(left_out),
-        final_checks=tuple(final_checks),
+        final_checks=tuple(final_guards),
         final_nodes=tuple(_final_node(cluster, node, states[node.id]) for node in cluster.nodes.values()),
-        preflight=tuple(preflight_checks(before, cluster)),
+        preflight=tuple(preflight_guards(before, cluster)),
         weak_drives=tuple(_weak_drive_warnings(before)),
         host_product=platform_product(before) if before.is_standalone else "",
     )
@@ -62,7 +62,7 @@ def _renumbered(step: RunbookStep, number: int) -> RunbookStep:
     return replace(step, number=number, depends_on=depends_on)
 
 
-def _final_checks(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[NodeId, NodeState]) -> Iterator[str]:
+def _final_guards(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[NodeId, NodeState]) -> Iterator[str]:
     """Return what the script checks at its end: nodes, VMs, witness, volumes and the pool.
 
     `states` are those of the real nodes. In the lab, they may be down after a simulated failure.
@@ -72,10 +72,10 @@ def _final_checks(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[Nod
         names = [quoted(node.name) for node in members if states[node.id] is state]
         if names:
             yield f"Assert-Node {', '.join(names)} {windows_state}"
-    yield from checks.is_healthy(cluster, stopped)
+    yield from guards.is_healthy(cluster, stopped)
     has_healing_pool = cluster.pool.exists and heals_by_itself(cluster)
     if has_healing_pool and all(states[node] is NodeState.UP for node in cluster.pool.nodes):
-        yield from checks.pool_is_repaired(cluster)
+        yield from guards.pool_is_repaired(cluster)
 
 
 def _final_node(cluster: Cluster, node: Node, real: NodeState) -> FinalNode:

@@ -16,7 +16,7 @@ from typing import Generic, NamedTuple, TypeVar
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook import guards
 from hvgui.requests.core.request import Request, node_name
 
 _S = TypeVar("_S")
@@ -47,15 +47,15 @@ class DependencyFinder(Generic[_S]):
         self._steps.append(step)
 
     def needed_by(
-        self, request: Request, conditions: Collection[str], before: Cluster, own_codes: Collection[str]
+        self, request: Request, guard_lines: Collection[str], before: Cluster, own_codes: Collection[str]
     ) -> list[tuple[_S, str]]:
         """Return the steps that a new one depends on, each with the problem that it has without them.
 
-        `conditions` are the checks of its script. `own_codes` are those of the warnings that it has anyway.
+        `guard_lines` are those of its script. `own_codes` are those of the warnings that it has anyway.
         """
         if not self._done:
             return []
-        probe = _Probe(request, conditions, before, own_codes)
+        probe = _Probe(request, guard_lines, before, own_codes)
         reasons: dict[int, str] = {}
         explained: set[str] = set()
         for done in self._candidates(probe, _subject_of(request)):
@@ -88,12 +88,12 @@ class _Probe:
     """Checks one request against the clusters before and after earlier steps."""
 
     def __init__(
-        self, request: Request, conditions: Collection[str], before: Cluster, own_codes: Collection[str]
+        self, request: Request, guard_lines: Collection[str], before: Cluster, own_codes: Collection[str]
     ) -> None:
         self._request = request
         self._ignored_codes = _TEMPORARY_CODES.union(own_codes)
         self._vm = before.vms.get(getattr(request, "vm", VmId(-1)))
-        self._needs_node = self._vm is not None and checks.vm_is(before, self._vm.id, on=self._vm.owner) in conditions
+        self._needs_node = self._vm is not None and guards.vm_is(before, self._vm.id, on=self._vm.owner) in guard_lines
         self._problems_by_cluster: dict[int, dict[str, str]] = {}
 
     def cured_by(self, done: _DoneStep) -> dict[str, str]:
@@ -122,7 +122,7 @@ class _Probe:
         expected = self._vm
         vm = cluster.vms[self._vm.id]
         differences = {}
-        if checks.state_of(vm) != checks.state_of(expected):
+        if guards.state_of(vm) != guards.state_of(expected):
             differences["other-state"] = f"{vm.name} is {label(vm.state)} instead of {label(expected.state)}."
         if self._needs_node and vm.owner != expected.owner:
             differences["other-node"] = f"{vm.name} is still on {node_name(cluster, vm.owner)}."

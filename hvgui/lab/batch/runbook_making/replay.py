@@ -1,7 +1,7 @@
 """Replays a lab's requests, to find out which runbook step each becomes, what it changes and how it ends.
 
 A step is made in three stages. `RunbookReplay.ask` makes its request, and drafts the step from the cluster before it.
-When the request's work has ended, `_complete` adds the checks of the result. Finally, `steps` numbers all steps and
+When the request's work has ended, `_complete` adds the guards of the result. Finally, `steps` numbers all steps and
 adds their times.
 
 The script runs one step after the other, but in the lab, requests on one VM can overlap. These are therefore repeated
@@ -27,8 +27,8 @@ from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_clock, in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, Silent, World
-from hvgui.exchange.runbook import checks
-from hvgui.exchange.runbook.early_checks import early_checks
+from hvgui.exchange.runbook import guards
+from hvgui.exchange.runbook.early_guards import early_guards
 from hvgui.exchange.runbook.left_behind import stopped_by
 from hvgui.exchange.runbook.maintenance_steps import maintenance_steps
 from hvgui.exchange.runbook.plan import Dependency, RunbookStep
@@ -40,7 +40,7 @@ from hvgui.exchange.runbook.steps import (
     step_of,
     why_no_step,
     with_forecast,
-    with_result_checks,
+    with_result_guards,
     with_tip_resolved,
 )
 from hvgui.lab.batch.runbook_making.dependencies import DependencyFinder
@@ -107,8 +107,8 @@ class _ReplayedRequest(msgspec.Struct):
     """The node that it pauses, if that wasn't paused yet."""
     seconds_alone: float | None = None
     """How long it takes by itself, if it overlapped with another request on its VM."""
-    checks_for_later: list[tuple[_ReplayedRequest, tuple[str, ...]]] = msgspec.field(default_factory=list)
-    """If it stops a VM: the later requests on the stopped VM, each with the checks that can be made before that."""
+    guards_for_later: list[tuple[_ReplayedRequest, tuple[str, ...]]] = msgspec.field(default_factory=list)
+    """If it stops a VM: the later requests on the stopped VM, each with the guards that can run before that."""
     needs: list[tuple[_ReplayedRequest, str]] = msgspec.field(default_factory=list)
     """The earlier requests that it depends on, each with the reason."""
     number: int = 0
@@ -307,9 +307,9 @@ class RunbookReplay:
 
     def _find_needs(self, replayed: _ReplayedRequest, before: Cluster, warnings: Iterable[Problem]) -> None:
         if replayed.steps or isinstance(replayed.request, PatchNodes):
-            conditions = [line for step in replayed.steps for line in step.before]
+            guard_lines = [line for step in replayed.steps for line in step.before]
             codes = {problem.code for problem in warnings}
-            replayed.needs = self._dependencies.needed_by(replayed.request, conditions, before, codes)
+            replayed.needs = self._dependencies.needed_by(replayed.request, guard_lines, before, codes)
 
     def _world_when_free(self, vm: VmId | None) -> World | None:
         """Return a copy in which the work on a busy VM has ended, and complete its steps. None: the VM is free.
@@ -380,7 +380,7 @@ class RunbookReplay:
             replayed.times_ns = spans_between([replayed.began_ns, *starts_ns[1:]], plan.ended_ns)
 
     def _complete_finished(self) -> None:
-        """Add result checks to the steps that have finished."""
+        """Add result guards to the steps that have finished."""
         if self._maintenance is not None and not self._world.cluster.maintenance.batch:
             self._complete_maintenance(self._maintenance)
             self._maintenance = None
@@ -395,14 +395,14 @@ class RunbookReplay:
         self._serial_worlds = {vm: world for vm, world in self._serial_worlds.items() if _is_busy(self._world, vm)}
 
     def _complete(self, running: _RunningRequest, world: World) -> None:
-        """Add the checks of what a request has changed in a world."""
+        """Add the guards of what a request has changed in a world."""
         involved = (running.vm, *(getattr(running.request, "vms", None) or ()))
         steps = running.replayed.steps
         after = self._as_real(world, *involved)
-        steps[0] = with_result_checks(steps[0], running.request, running.before, after, running.vm)
+        steps[0] = with_result_guards(steps[0], running.request, running.before, after, running.vm)
         steps[0] = with_changes_of_vms(steps[0], running.request, running.before, after, self._changed_by(running))
         self._dependencies.add(running.replayed, running.request, running.before, after)
-        self._check_early(running)
+        self._guard_early(running)
 
     def _changed_by(self, running: _RunningRequest) -> Iterable[VmId]:
         """Return the VMs whose changes during a request are its own work."""
@@ -418,18 +418,18 @@ class RunbookReplay:
             for vm in stopped_by(running.request, running.before):
                 self._stops[vm.id] = running
 
-    def _check_early(self, running: _RunningRequest) -> None:
-        """Bring a step's checks forward into the preflight, and to the step that has stopped its VM."""
+    def _guard_early(self, running: _RunningRequest) -> None:
+        """Bring a step's guards forward into the preflight, and to the step that has stopped its VM."""
         replayed, request = running.replayed, running.request
         vm = running.before.vms.get(getattr(request, "vm", VmId(-1)))
         if vm is None or replayed is self._replayed[0]:
             return
         step = replayed.steps[0]
-        early = early_checks(request, step, running.before, self._first)
+        early = early_guards(request, step, running.before, self._first)
         replayed.steps[0] = replace(step, early=(*step.early, *early))
         stop = self._stops.get(vm.id)
         if stop is not None and not vm.is_running:
-            stop.replayed.checks_for_later.append((replayed, early_checks(request, step, running.before, stop.before)))
+            stop.replayed.guards_for_later.append((replayed, early_guards(request, step, running.before, stop.before)))
 
     def _as_real(self, world: World, *vms: VmId | None) -> Cluster:
         """Return a copy of the cluster in which these VMs have no IDs or connections that only exist in the lab."""
@@ -443,7 +443,7 @@ class RunbookReplay:
         """Return the clustered VMs that were running at some time of the rehearsal, and are offline now."""
         vms = self._world.cluster.vms
         were_running = (vms[vm] for vm in sorted(self._were_running) if vm in vms)
-        return tuple(vm.id for vm in were_running if vm.highly_available and checks.state_of(vm) == "Offline")
+        return tuple(vm.id for vm in were_running if vm.highly_available and guards.state_of(vm) == "Offline")
 
     def _steps_of(self, request: Request, cluster: Cluster) -> list[RunbookStep]:
         """Return the step for a request, if it has one yet. A request that never gets one is noted in `left_out`."""
@@ -525,7 +525,7 @@ class RunbookReplay:
             replayed.number = count + 1
             for step, (began_ns, ended_ns) in zip(_numbered(replayed), times_ns, strict=True):
                 count += 1
-                yield self._with_results(_with_checks_for_later(step, replayed), replayed, began_ns, ended_ns)
+                yield self._with_results(_with_guards_for_later(step, replayed), replayed, began_ns, ended_ns)
 
     def _with_results(self, step: RunbookStep, replayed: _ReplayedRequest, began_ns: int, ended_ns: int) -> RunbookStep:
         cluster = self._world.cluster
@@ -574,9 +574,9 @@ def _numbered(replayed: _ReplayedRequest) -> Iterator[RunbookStep]:
             needs = (Dependency(number, step.title),)
 
 
-def _with_checks_for_later(step: RunbookStep, replayed: _ReplayedRequest) -> RunbookStep:
+def _with_guards_for_later(step: RunbookStep, replayed: _ReplayedRequest) -> RunbookStep:
     before = step.before
-    for later, lines in replayed.checks_for_later:
+    for later, lines in replayed.guards_for_later:
         # The parameters of a step only exist while it's part of the script.
         if not later.failed and not later.steps[0].parameters:
             before += lines

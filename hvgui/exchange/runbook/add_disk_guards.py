@@ -1,4 +1,4 @@
-"""The checks around a step that adds disks, and what it can leave behind. They call functions of add-disk.ps1."""
+"""The guards around a step that adds disks, and what it can leave behind. They call functions of add-disk.ps1."""
 
 from __future__ import annotations
 
@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
-from hvgui.exchange.runbook.checks import count_is, left_if, value_is
+from hvgui.exchange.runbook.guard_tables import LEFT_BEHIND, VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
+from hvgui.exchange.runbook.guards import count_is, left_if, value_is
 from hvgui.requests.checks.disk_plan import DiskPlan
 from hvgui.requests.core.powershell import get_drive, get_vm, is_2012, quoted
 from hvgui.requests.core.request import node_name
@@ -55,10 +55,10 @@ def _has_free_slots(request: AddDisks, cluster: Cluster, vm: VirtualMachine) -> 
 def _can_use_the_files(request: AddDisks, cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
     commands = request.commands(cluster)
     for disk in commands.scripted_disks:
-        yield from _file_checks(commands.plan, disk)
+        yield from _file_guards(commands.plan, disk)
 
 
-def _file_checks(plan: DiskPlan, disk: VirtualDisk) -> Iterator[str]:
+def _file_guards(plan: DiskPlan, disk: VirtualDisk) -> Iterator[str]:
     if plan.is_new(disk):
         yield f"Assert-NoDiskFile $vm {quoted(disk.path)}"
         if disk.kind is DiskKind.DIFFERENCING:
@@ -70,12 +70,12 @@ def _file_checks(plan: DiskPlan, disk: VirtualDisk) -> Iterator[str]:
 
 
 def _is_usable(plan: DiskPlan, path: str, use: str) -> str:
-    check = f"Assert-UsableFile $vm {quoted(path)} -As {quoted(use)}"
+    guard = f"Assert-UsableFile $vm {quoted(path)} -As {quoted(use)}"
     owner = plan.vm.owner
     # On another node, a local path means another file.
     if (owner, path.lower()) in plan.cluster.detached_disks:
-        return f"{check} -On {quoted(node_name(plan.cluster, owner))}"
-    return check
+        return f"{guard} -On {quoted(node_name(plan.cluster, owner))}"
+    return guard
 
 
 @VM_NEEDS.register(AddDisks)

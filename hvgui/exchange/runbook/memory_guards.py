@@ -1,4 +1,4 @@
-"""The checks before a step changes a VM's memory, and the report of what it has left behind if it fails."""
+"""The guards before a step changes a VM's memory, and the report of what it has left behind if it fails."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.corrections import with_vm_size
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, VM_NEEDS
-from hvgui.exchange.runbook.checks import left_if
+from hvgui.exchange.runbook.guard_tables import LEFT_BEHIND, VM_NEEDS
+from hvgui.exchange.runbook.guards import left_if
 from hvgui.requests.checks.memory_checks import is_resized_while_running, rounded_settings
 from hvgui.requests.core.powershell import get_vm, stop_if
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory

@@ -1,7 +1,7 @@
-"""Builds the PowerShell checks on nodes, VMs, files and storage that runbooks are made of.
+"""Builds the PowerShell guards on nodes, VMs, files and storage that runbooks are made of.
 
 Nothing is checked here: where a docstring says "Check that", the function returns lines of PowerShell that will.
-`request_checks` and `vm_checks` decide which of them a request gets.
+`request_guards` and `vm_guards` decide which of them a request gets.
 """
 
 from __future__ import annotations
@@ -72,24 +72,24 @@ def moves_are_as_forecast(
     threshold = move_type_threshold(cluster)
     vms = [vm for vm in cluster.vms.values() if vm.highly_available] if moving is None else moving
     saved = [vm for vm in vms if is_saved_by_drains(cluster, vm)]
-    check = f"{NONE_SAVED} -UsualThreshold {threshold}"
+    guard = f"{NONE_SAVED} -UsualThreshold {threshold}"
     if moving is None and any(vm.priority < threshold for vm in saved):
         # A large cluster has too many of them to name in each step.
-        check += " -ByPriority"
+        guard += " -ByPriority"
         saved = [vm for vm in saved if vm.move_type is not MoveType.LIVE]
     if saved:
-        check += f" -Except {quoted_list(vm.role_name for vm in saved)}"
+        guard += f" -Except {quoted_list(vm.role_name for vm in saved)}"
     restarted = (vm.id for vm in vms if restarts_to_move(vm))
     if names := quoted_list(role_name(cluster, vm) for vm in dict.fromkeys((*stopped, *restarted))):
-        check += f" -Stopped {names}"
-    return check
+        guard += f" -Stopped {names}"
+    return guard
 
 
 def is_drained(cluster: Cluster, node: NodeId) -> str:
     """Check that no VM is still running on a node, except those that can't leave it."""
     stay = quoted_list(role_name(cluster, vm) for vm in bound_vms(cluster, node))
-    check = f"Assert-Drained {quoted(node_name(cluster, node))}"
-    return f"{check} -Except {stay}" if stay else check
+    guard = f"Assert-Drained {quoted(node_name(cluster, node))}"
+    return f"{guard} -Except {stay}" if stay else guard
 
 
 def has_no_unclustered_vms(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
@@ -97,20 +97,20 @@ def has_no_unclustered_vms(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
     if not is_2012(cluster):
         return ()
     known = quoted_list(cluster.vms[vm].name for vm in not_clustered(cluster, node))
-    check = f"Assert-NoLocalVM {quoted(node_name(cluster, node))}"
+    guard = f"Assert-NoLocalVM {quoted(node_name(cluster, node))}"
     if known:
-        check += f" -Except {known}"
-    return (check,)
+        guard += f" -Except {known}"
+    return (guard,)
 
 
 def vm_is(cluster: Cluster, vm: VmId, state: str = "", on: NodeId | None = None) -> str:
     """Check that a VM's role is `Online` or `Offline` (default: its current state) and, if given, on the node `on`."""
     if not state and cluster.vms[vm].state is VmState.CRITICAL:
         state = "'Offline', 'Failed'"
-    check = f"Assert-Role {quoted(role_name(cluster, vm))} {state or state_of(cluster.vms[vm])}"
+    guard = f"Assert-Role {quoted(role_name(cluster, vm))} {state or state_of(cluster.vms[vm])}"
     if on is None:
-        return check
-    return f"{check} -On {quoted(node_name(cluster, on))}"
+        return guard
+    return f"{guard} -On {quoted(node_name(cluster, on))}"
 
 
 def state_of(vm: VirtualMachine) -> str:
@@ -136,22 +136,22 @@ def has_memory_for(cluster: Cluster, node: NodeId, vm: VirtualMachine, *, at_sta
 def has_storage(cluster: Cluster, *, is_direct: bool = False) -> tuple[str, ...]:
     """Check that the Cluster Shared Volumes are online, except those that the lab has set otherwise.
 
-    With `is_direct`, none may be in redirected access. Without volumes there is no check, because listing them fails on
+    With `is_direct`, none may be in redirected access. Without volumes there is no guard, because listing them fails on
     2008 R2.
     """
     volumes = [volume for volume in cluster.volumes.values() if not volume.share]
     if not volumes:
         return ()
-    check = "Assert-Storage"
+    guard = "Assert-Storage"
     accepted_states = [VolumeState.DIRECT]
     if is_direct:
-        check += " -Direct"
+        guard += " -Direct"
     else:
         accepted_states.append(VolumeState.REDIRECTED)
     exceptions = [lun_name(cluster, volume.lun) for volume in volumes if volume.state not in accepted_states]
     if exceptions:
-        check += f" -Except {quoted_list(exceptions)}"
-    return (check,)
+        guard += f" -Except {quoted_list(exceptions)}"
+    return (guard,)
 
 
 def is_healthy(cluster: Cluster, stopped: Iterable[VmId]) -> tuple[str, ...]:
@@ -218,7 +218,7 @@ def _megabytes(size_bytes: int) -> int:
 
 
 def value_is(what: str, reading: str, expected: Expected, how: str = "") -> str:
-    """Return a check that a PowerShell expression has the expected value. `how` is a switch of `Assert-Value`."""
+    """Return a guard that a PowerShell expression has the expected value. `how` is a switch of `Assert-Value`."""
     if isinstance(expected, list):
         value = f"@({', '.join(map(quoted, expected))})"
     elif isinstance(expected, bool):
@@ -230,9 +230,9 @@ def value_is(what: str, reading: str, expected: Expected, how: str = "") -> str:
     return f"Assert-Value {quoted(what)} {reading} {value} {how}".rstrip()
 
 
-def on_first_attempt(check: str) -> str:
-    """Return a check that a runbook skips when it repeats an unfinished step, which may have made it false."""
-    return f"if (-not $isRepeated) {{ {check} }}"
+def on_first_attempt(guard: str) -> str:
+    """Return a guard that a runbook skips when it repeats an unfinished step, which may have made it false."""
+    return f"if (-not $isRepeated) {{ {guard} }}"
 
 
 def is_listed(subject: str, names: str, name: str, expected: bool) -> str:
@@ -256,13 +256,13 @@ def parameter_of(lookup: str, name: str) -> str:
 
 
 def new_lines(before: Iterable[str], after: Iterable[str]) -> list[str]:
-    """Return the checks that are only in `after`, which are those of what a step has changed."""
+    """Return the guards that are only in `after`, which are those of what a step has changed."""
     known = set(before)
     return [line for line in after if line not in known]
 
 
 def files_are_unused(cluster: Cluster, disks: Iterable[VirtualDisk]) -> Iterator[str]:
-    """Yield checks that no VM uses the files of these disks."""
+    """Yield guards that no VM uses the files of these disks."""
     by_node: dict[NodeId | None, list[str]] = {}
     for disk in disks:
         if disk.path and disk.lun is None:

@@ -1,4 +1,4 @@
-"""Brings the checks of a step forward, so that a runbook stops before it shuts a VM down for a step that would fail."""
+"""Brings the guards of a step forward, so that a runbook stops before it shuts a VM down for a step that would fail."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.by_cmdlet import WrittenLines
-from hvgui.exchange.runbook.check_tables import NEEDS, VM_NEEDS
-from hvgui.exchange.runbook.checks import node_is
+from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
+from hvgui.exchange.runbook.guards import node_is
 from hvgui.exchange.runbook.plan import RunbookStep, with_roles_by_id
 from hvgui.exchange.runbook.space_guards import space_guards
 from hvgui.exchange.runbook.step_parts import role_ids
-from hvgui.exchange.runbook.vm_checks import name_is_free, vm_into_variable
+from hvgui.exchange.runbook.vm_guards import name_is_free, vm_into_variable
 from hvgui.requests.core.powershell import (
     is_2012,
 )
@@ -24,10 +24,10 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.settings import RenameVm
 
 
-def early_checks(request: Request, step: RunbookStep, before: Cluster, earlier: Cluster) -> tuple[str, ...]:
-    """Return the checks of a step on a VM that can already run at an `earlier` state of the cluster.
+def early_guards(request: Request, step: RunbookStep, before: Cluster, earlier: Cluster) -> tuple[str, ...]:
+    """Return the guards of a step on a VM that can already run at an `earlier` state of the cluster.
 
-    `before` is the cluster right before the step. A check is left out if the steps in between are what makes it pass:
+    `before` is the cluster right before the step. A guard is left out if the steps in between are what makes it pass:
     then its line differs at the earlier state, or the request is still refused there.
     """
     vm = earlier.vms.get(getattr(request, "vm", VmId(-1)))
@@ -47,11 +47,11 @@ def early_checks(request: Request, step: RunbookStep, before: Cluster, earlier: 
     lines = [line for line in on_vm if line in step.before]
     if lines:
         lines.insert(0, vm_into_variable(hypothetical, vm))
-    lines += [line for line in _other_checks(request, hypothetical) if line in step.before]
+    lines += [line for line in _other_guards(request, hypothetical) if line in step.before]
     return with_roles_by_id(replace(step, before=tuple(lines)), role_ids(hypothetical, [vm.id])).before
 
 
-def _other_checks(request: Request, cluster: Cluster) -> Iterator[str]:
+def _other_guards(request: Request, cluster: Cluster) -> Iterator[str]:
     # Only assertions can move: the other lines save values for their own step.
     yield from (line for line in NEEDS.of(request, cluster) if line.startswith("Assert-"))
     if isinstance(request, CloneVm | RenameVm):

@@ -1,4 +1,4 @@
-"""The check before a step moves a VM: no backup may have begun since the cluster was read."""
+"""The guard before a step moves a VM: no backup may have begun since the cluster was read."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.exchange.runbook.check_tables import VM_STATE_NEEDS
+from hvgui.exchange.runbook.guard_tables import VM_STATE_NEEDS
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate

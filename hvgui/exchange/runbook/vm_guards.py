@@ -1,6 +1,6 @@
-"""The PowerShell checks on a VM before and after a runbook step.
+"""The PowerShell guards on a VM before and after a runbook step.
 
-Settings are compared whatever the request is. Other checks are registered for a type of request in `check_tables`.
+Settings are compared whatever the request is. Other guards are registered for a type of request in `guard_tables`.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.runbook.check_tables import VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
-from hvgui.exchange.runbook.checks import (
+from hvgui.exchange.runbook.guard_tables import VM_NEEDS, VM_RESULTS, VM_STATE_NEEDS
+from hvgui.exchange.runbook.guards import (
     Expected,
     count_is,
     each_of,
@@ -113,7 +113,7 @@ def vm_preconditions(request: Request, cluster: Cluster) -> list[str]:
 
 
 def is_as_it_was_read(request: Request, cluster: Cluster) -> list[str]:
-    """Return the checks that the settings that a request changes are still the ones that were read."""
+    """Return the guards that the settings that a request changes are still the ones that were read."""
     vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
     if vm is None or not cluster.collected or not is_2012(cluster):
         return []
@@ -121,23 +121,23 @@ def is_as_it_was_read(request: Request, cluster: Cluster) -> list[str]:
     is_memory_read = not source_of(cluster, Input.VM_MEMORY, vm).is_stand_in
     if isinstance(request, SetMemory) and is_memory_read and not source_of(cluster, Topic.VM_MEMORY, vm).is_stand_in:
         # The first attempt of a runbook may have changed a part of the memory.
-        lines = list(map(on_first_attempt, _old_memory_checks(request, cluster, vm)))
+        lines = list(map(on_first_attempt, _old_memory_guards(request, cluster, vm)))
     elif (
         isinstance(request, TakeSnapshot) and request.name and not source_of(cluster, Topic.CHECKPOINTS, vm).has_failed
     ):
-        lines = _checkpoint_checks(vm, [request.name.strip()])
+        lines = _guardpoint_guards(vm, [request.name.strip()])
     if not lines:
         return []
     return [vm_into_variable(cluster, vm), *lines]
 
 
-def _old_memory_checks(request: SetMemory, cluster: Cluster, vm: VirtualMachine) -> list[str]:
+def _old_memory_guards(request: SetMemory, cluster: Cluster, vm: VirtualMachine) -> list[str]:
     old = vm.memory.settings
     new = rounded_settings(vm, request.settings)
     if source_of(cluster, Topic.MEMORY_BUFFERS, vm).is_stand_in:
         new = replace(new, buffer_percent=old.buffer_percent, weight=old.weight)
     changed = replace(vm, memory=replace(vm.memory, settings=new))
-    return new_lines(_memory_checks(changed), _memory_checks(vm))
+    return new_lines(_memory_guards(changed), _memory_guards(vm))
 
 
 @VM_STATE_NEEDS.register(*_NEED_THE_FILES)
@@ -186,12 +186,12 @@ def merged_file(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
 @VM_NEEDS.register(OneSnapshot)
 def _has_checkpoint(request: OneSnapshot, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if (checkpoint := request.found(cluster)) is not None:
-        yield from _checkpoint_checks(vm, [checkpoint.name])
+        yield from _guardpoint_guards(vm, [checkpoint.name])
 
 
 @VM_NEEDS.register(RevertVm)
 def _has_same_base(_request: RevertVm, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    yield _parent_checkpoint_check(vm)
+    yield _parent_guardpoint_guard(vm)
 
 
 @VM_STATE_NEEDS.register(ApplySnapshot, RevertVm)
@@ -200,55 +200,55 @@ def _save_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) 
 
 
 def name_is_free(cluster: Cluster, name: str) -> tuple[str, ...]:
-    """Return the checks that no VM has a name yet. Later steps find a new VM by it."""
+    """Return the guards that no VM has a name yet. Later steps find a new VM by it."""
     if not is_2012(cluster):
         return ()
     return (value_is(f"The number of VMs named {name}", f"(Get-VMCount {quoted(name)})", 0),)
 
 
-def vm_result_checks(
+def vm_result_guards(
     request: Request, old: VirtualMachine | None, before: Cluster, vm: VmId, after: Cluster
 ) -> list[str]:
-    """Return the checks of a VM that a request has changed, created or deleted. `old` is its earlier state."""
+    """Return the guards of a VM that a request has changed, created or deleted. `old` is its earlier state."""
     new = after.vms.get(vm)
     if new is None:
         return [] if old is None else list(_is_gone(request, before, old))
-    lines = list(_state_checks(request, after, old, new))
+    lines = list(_state_guards(request, after, old, new))
     role_lines: list[str] = []
     if old is not None:
-        role_lines = new_lines(_role_checks(before, old, (old, new)), _role_checks(after, new, (old, new)))
+        role_lines = new_lines(_role_guards(before, old, (old, new)), _role_guards(after, new, (old, new)))
         if is_2012(after):
-            lines += _changed_setting_checks(request, before, old, after, new)
+            lines += _changed_setting_guards(request, before, old, after, new)
     elif is_2012(after):
-        role_lines = list(_role_checks(after, new, (new,)))
-        lines += _new_vm_checks(request, after, new)
+        role_lines = list(_role_guards(after, new, (new,)))
+        lines += _new_vm_guards(request, after, new)
     lines += VM_RESULTS.of(request, before, new)
     if lines:
         lines.insert(0, vm_into_variable(after, new))
     return lines + role_lines
 
 
-def _changed_setting_checks(
+def _changed_setting_guards(
     request: Request, before: Cluster, old: VirtualMachine, after: Cluster, new: VirtualMachine
 ) -> list[str]:
     names = list(dict.fromkeys(checkpoint.name for checkpoint in (*shown(old.snapshots), *shown(new.snapshots))))
     if isinstance(request, ApplySnapshot | RevertVm):
         # The lab doesn't know the settings in a checkpoint from an inventory.
-        return new_lines(_checkpoint_checks(old, names), _checkpoint_checks(new, names))
+        return new_lines(_guardpoint_guards(old, names), _guardpoint_guards(new, names))
     if isinstance(request, AddDisks):
-        return []  # It may use another slot than the lab, and has its own checks.
+        return []  # It may use another slot than the lab, and has its own guards.
     confirmed = confirmed_keys(before, request)
     if old.highly_available:  # The cluster starts it, so these aren't written.
         confirmed = tuple(key for key in confirmed if key not in ("start", "delay"))
-    known = _without_checks_of(confirmed, _setting_checks(before, old, names))
-    settings = new_lines(known, _setting_checks(after, new, names))
+    known = _without_guards_of(confirmed, _setting_guards(before, old, names))
+    settings = new_lines(known, _setting_guards(after, new, names))
     change = request.change if isinstance(request, RestartWithMemory) else request
     if isinstance(change, SetMemory):
-        settings = _without_checks_of(change.keys_left_alone(before), settings)
-    return settings + new_lines(_disc_checks(old, (old, new)), _disc_checks(new, (old, new)))
+        settings = _without_guards_of(change.keys_left_alone(before), settings)
+    return settings + new_lines(_disc_guards(old, (old, new)), _disc_guards(new, (old, new)))
 
 
-def _without_checks_of(keys: Iterable[str], lines: Iterable[str]) -> list[str]:
+def _without_guards_of(keys: Iterable[str], lines: Iterable[str]) -> list[str]:
     readings = [ENTERABLE[key].reading for key in keys if ENTERABLE[key].reading]
     return [line for line in lines if not any(reading in line for reading in readings)]
 
@@ -264,7 +264,7 @@ def _is_merged(_request: DeleteSnapshot, before: Cluster, vm: VirtualMachine) ->
 @VM_RESULTS.register(ApplySnapshot, RevertVm)
 def _has_new_disk_files(_request: Request, before: Cluster, vm: VirtualMachine) -> Iterator[str]:
     if is_2012(before):
-        yield _parent_checkpoint_check(vm)
+        yield _parent_guardpoint_guard(vm)
         subject = quoted(f"the disk files of {vm.name}")
         yield f"Assert-Changed {subject} {_DISK_FILES}"
 
@@ -314,9 +314,9 @@ def vm_into_variable(cluster: Cluster, vm: VirtualMachine) -> str:
     return f"$vm = {vm_lookup(cluster, vm)}"
 
 
-def _state_checks(request: Request, cluster: Cluster, old: VirtualMachine | None, new: VirtualMachine) -> Iterator[str]:
+def _state_guards(request: Request, cluster: Cluster, old: VirtualMachine | None, new: VirtualMachine) -> Iterator[str]:
     if isinstance(request, LiveMigrate | QuickMigrate | MoveVm) and new.highly_available:
-        return  # The check of its role covers that.
+        return  # The guard of its role covers that.
     if old is None and getattr(request, "then_start", False):
         yield from state_is(cluster, new.name, VmState.RUNNING)
     elif type(request) in _LEADS_TO:
@@ -326,7 +326,7 @@ def _state_checks(request: Request, cluster: Cluster, old: VirtualMachine | None
 
 
 def state_is(cluster: Cluster, vm_name: str, state: VmState) -> Iterator[str]:
-    """Yield the check of the state of the VM in `$vm`, unless that state only lasts a moment."""
+    """Yield the guard of the state of the VM in `$vm`, unless that state only lasts a moment."""
     if state in _STATES:
         name, number = _STATES[state]
         subject = f"The state of {vm_name}"
@@ -337,7 +337,7 @@ def state_is(cluster: Cluster, vm_name: str, state: VmState) -> Iterator[str]:
 
 
 def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    """Yield the checks that a deleted VM, its role and, if requested, its files no longer exist."""
+    """Yield the guards that a deleted VM, its role and, if requested, its files no longer exist."""
     if vm.highly_available:
         yield count_is(f"roles named {vm.role_name}", f"Get-ClusterGroup | {where_name_is(vm.role_name)}", 0)
     if is_2012(cluster):
@@ -348,13 +348,13 @@ def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator
             yield from file_is_gone(cluster, disk.local_node, disk.path)
 
 
-def _new_vm_checks(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    """Yield the checks of a new VM. Settings that came from an export aren't checked."""
+def _new_vm_guards(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield the guards of a new VM. Settings that came from an export aren't checked."""
     yield value_is(f"The node of {vm.name}", "$vm.ComputerName", node_name(cluster, vm.owner))
     if isinstance(request, NewVm):
-        yield from (*_processor_checks(vm)[:1], *_memory_checks(vm)[:1], *_disc_checks(vm, (vm,)))
+        yield from (*_processor_guards(vm)[:1], *_memory_guards(vm)[:1], *_disc_guards(vm, (vm,)))
         if request.dynamic_memory:
-            yield from _memory_checks(vm)[1:]
+            yield from _memory_guards(vm)[1:]
     yield value_is(
         f"The switches of {vm.name}", _of_connected_adapters("$_.SwitchName"), _switch_names(cluster, vm), "-AnyOrder"
     )
@@ -366,7 +366,7 @@ def _new_vm_checks(request: Request, cluster: Cluster, vm: VirtualMachine) -> It
                 is_dynamic = f"@($vm | Get-VMNetworkAdapter)[{number}].DynamicMacAddressEnabled"
                 yield value_is(f"The dynamic MAC address of adapter {number + 1}", is_dynamic, True)
     if getattr(request, "copies", True) and not any(disk.lun is not None for disk in vm.disks):
-        yield from _disk_checks(vm)
+        yield from _disk_guards(vm)
         if vm.disks and vm.highly_available:
             root = home_folder(cluster, vm).rpartition("\\")[0]
             yield f"Assert-Below {quoted(f'The configuration of {vm.name}')} $vm.ConfigurationLocation {quoted(root)}"
@@ -380,7 +380,7 @@ def _switch_names(cluster: Cluster, vm: VirtualMachine) -> list[str]:
     return [name for adapter in vm.adapters if (name := switch_name(cluster, adapter))]
 
 
-def _adapter_checks(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _adapter_guards(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     adapters = "$vm | Get-VMNetworkAdapter"
     yield count_is("network adapters", adapters, len(vm.adapters))
     switches = _of_connected_adapters("$_.SwitchName")
@@ -394,8 +394,8 @@ def _adapter_checks(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     yield count_is("static MAC addresses", static, sum(adapter.static_mac for adapter in vm.adapters))
 
 
-def _setting_checks(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> Iterator[str]:
-    """Yield a check for every VM setting that Hyper-V reports."""
+def _setting_guards(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> Iterator[str]:
+    """Yield a guard for every VM setting that Hyper-V reports."""
 
     def property_is(name: str, expected: Expected, how: str = "") -> str:
         return value_is(name, f"$vm.{name}", expected, how)
@@ -404,12 +404,12 @@ def _setting_checks(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]
     yield property_is("Notes", vm.notes, "-Exact")
     if not vm.highly_available:
         yield property_is("ComputerName", node_name(cluster, vm.owner))
-    yield from (*_processor_checks(vm), *_memory_checks(vm), *_disk_checks(vm), *_checkpoint_checks(vm, checkpoints))
+    yield from (*_processor_guards(vm), *_memory_guards(vm), *_disk_guards(vm), *_guardpoint_guards(vm, checkpoints))
     if cluster.profile.features.rescales_dynamic_processors and vm.processor_compatibility:
         mode = "MinimumFeatureSet" if vm.minimum_features else "CommonClusterFeatureSet"
         yield value_is("CompatibilityForMigrationMode", "($vm | Get-VMProcessor).CompatibilityForMigrationMode", mode)
     yield count_is("SCSI controllers", "$vm | Get-VMScsiController", vm.scsi_controller_count)
-    yield from _adapter_checks(cluster, vm)
+    yield from _adapter_guards(cluster, vm)
     for service in IntegrationService:
         yield value_is(f"{service.value} enabled", f"({get_service(service)}).Enabled", service not in vm.services_off)
     yield property_is("AutomaticStartAction", START_IN_POWERSHELL[vm.automatic.start])
@@ -435,7 +435,7 @@ def _setting_checks(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]
     yield count_is("GPU partitions", "Get-VMGpuPartitionAdapter -VM $vm", kinds[DeviceKind.PARTITION])
 
 
-def _processor_checks(vm: VirtualMachine) -> list[str]:
+def _processor_guards(vm: VirtualMachine) -> list[str]:
     values: dict[str, Expected] = {
         "Count": vm.vcpus,
         "RelativeWeight": vm.scheduling.weight,
@@ -446,7 +446,7 @@ def _processor_checks(vm: VirtualMachine) -> list[str]:
     return [value_is(f"Processor: {name}", f"($vm | Get-VMProcessor).{name}", value) for name, value in values.items()]
 
 
-def _memory_checks(vm: VirtualMachine) -> list[str]:
+def _memory_guards(vm: VirtualMachine) -> list[str]:
     memory = vm.memory.settings
     values: dict[str, Expected] = {"Startup": memory.startup_bytes, "DynamicMemoryEnabled": memory.dynamic}
     if memory.dynamic:
@@ -455,7 +455,7 @@ def _memory_checks(vm: VirtualMachine) -> list[str]:
     return [value_is(f"Memory: {name}", f"($vm | Get-VMMemory).{name}", value) for name, value in values.items()]
 
 
-def _disk_checks(vm: VirtualMachine) -> Iterator[str]:
+def _disk_guards(vm: VirtualMachine) -> Iterator[str]:
     """Check only the parent folder, because Hyper-V names checkpoint files itself and may add a subfolder."""
     yield count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
     for disk in vm.disks:
@@ -465,14 +465,14 @@ def _disk_checks(vm: VirtualMachine) -> Iterator[str]:
             yield f"Assert-Below {quoted(subject)} ({get_drive('$vm', disk.slot)}).Path {quoted(folder)}"
 
 
-def _disc_checks(vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
-    """Yield a check for each disc in any of `versions` (the VM before and after the step): is it inserted or not?"""
+def _disc_guards(vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
+    """Yield a guard for each disc in any of `versions` (the VM before and after the step): is it inserted or not?"""
     paths = each_of("$vm | Get-VMDvdDrive", "$_.Path")
     for path in dict.fromkeys(disc.path for state in versions for disc in state.discs):
         yield is_listed(f"The disc {path}", paths, path, any(disc.path == path for disc in vm.discs))
 
 
-def _checkpoint_checks(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
+def _guardpoint_guards(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
     count = Counter(checkpoint.name.casefold() for checkpoint in shown(vm.snapshots))
     return [
         count_is(f"checkpoints '{name}'", f"Get-VMSnapshot -VM $vm | {where_name_is(name)}", count[name.casefold()])
@@ -480,13 +480,13 @@ def _checkpoint_checks(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
     ]
 
 
-def _parent_checkpoint_check(vm: VirtualMachine) -> str:
+def _parent_guardpoint_guard(vm: VirtualMachine) -> str:
     base = by_id(vm.snapshots).get(shown_parent(vm.snapshots, vm.current_snapshot))
     return value_is(f"The checkpoint that {vm.name} is based on", "$vm.ParentSnapshotName", base.name if base else "")
 
 
-def _role_checks(cluster: Cluster, vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
-    """Yield the checks of a VM's role that `cluster_property_checks` can't make.
+def _role_guards(cluster: Cluster, vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
+    """Yield the guards of a VM's role that `cluster_property_guards` can't make.
 
     `versions` is the VM before and after the step. In lists such as the preferred owners, only the entries of these
     versions are checked, because the real lists may have more.

@@ -1,4 +1,4 @@
-"""Checks that the roles, switches and sets that a step names are there, or that their names are still free.
+"""The guards that the roles, switches and sets that a step names are there, or that their names are still free.
 
 These steps have several commands, and would otherwise fail after the first.
 """
@@ -11,9 +11,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import switch_name, switch_named
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.runbook.check_tables import NEEDS, VM_NEEDS
-from hvgui.exchange.runbook.checks import count_is
-from hvgui.exchange.runbook.vm_checks import name_is_free
+from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
+from hvgui.exchange.runbook.guards import count_is
+from hvgui.exchange.runbook.vm_guards import name_is_free
 from hvgui.requests.core.powershell import (
     on_host,
     quoted,
@@ -29,7 +29,7 @@ from hvgui.requests.vms.settings import RenameVm
 
 
 def new_name_is_free(request: Request, cluster: Cluster) -> tuple[str, ...]:
-    """Return the checks that no VM has the name yet that a request gives to one."""
+    """Return the guards that no VM has the name yet that a request gives to one."""
     if isinstance(request, ImportVm):
         return name_is_free(cluster, request.machine.name)
     if isinstance(request, NewVm | CloneVm):

@@ -1,6 +1,6 @@
-"""The PowerShell checks before and after a runbook step: its preconditions, and proof that its change was made.
+"""The PowerShell guards before and after a runbook step: its preconditions, and proof that its change was made.
 
-They are functions that are registered for a type of request in `check_tables`. Those on VMs are in `vm_checks`.
+They are functions that are registered for a type of request in `guard_tables`. Those on VMs are in `vm_guards`.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from hvgui.cluster.rules.network.switches import switch_named
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook import import_checks  # noqa: F401  registers its checks
-from hvgui.exchange.runbook.check_tables import NEEDS, RESULTS
-from hvgui.exchange.runbook.checks import (
+from hvgui.exchange.runbook import import_guards  # noqa: F401  registers its guards
+from hvgui.exchange.runbook.guard_tables import NEEDS, RESULTS
+from hvgui.exchange.runbook.guards import (
     SUBSYSTEM,
     VM_TYPE,
     count_is,
@@ -33,7 +33,7 @@ from hvgui.exchange.runbook.checks import (
     vm_is,
 )
 from hvgui.exchange.runbook.plan import constant_assignments
-from hvgui.exchange.runbook.vm_checks import vm_preconditions
+from hvgui.exchange.runbook.vm_guards import vm_preconditions
 from hvgui.requests.core.powershell import (
     get,
     get_role,
@@ -84,7 +84,7 @@ def _pool_disks(name: str, count: int) -> str:
 
 
 def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
-    """Yield checks that the real cluster matches the lab wherever a difference could make the request harmful.
+    """Yield guards that the real cluster matches the lab wherever a difference could make the request harmful.
 
     They also record the values that are compared afterwards.
     """
@@ -133,8 +133,8 @@ def _no_other_disk_moves(request: shared_volumes.MoveLun, cluster: Cluster) -> I
         yield value_is("The list of disks that would move too but aren't in the lab", disks, "")
 
 
-def cluster_property_checks(commands: Iterable[str]) -> Iterator[str]:
-    """Yield a check for each property of the cluster that commands set."""
+def cluster_property_guards(commands: Iterable[str]) -> Iterator[str]:
+    """Yield a guard for each property of the cluster that commands set."""
     for lookup, name, value in constant_assignments(commands):
         if name == "EnableSharedVolumes":
             yield value_is(name, f"{lookup}.{name}", ["Enabled", "Enabled/NoticeRead"], "-OneOf")
@@ -142,8 +142,8 @@ def cluster_property_checks(commands: Iterable[str]) -> Iterator[str]:
             yield f"Assert-Value {quoted(name)} {lookup}.{name} {value}"
 
 
-def cluster_result_checks(request: Request, before: Cluster, after: Cluster) -> Iterator[str]:
-    """Yield the checks of what a request has changed besides VMs and the states of nodes."""
+def cluster_result_guards(request: Request, before: Cluster, after: Cluster) -> Iterator[str]:
+    """Yield the guards of what a request has changed besides VMs and the states of nodes."""
     yield from RESULTS.of(request, before, after)
 
 
@@ -321,8 +321,8 @@ def _switch_results(
         knows_new_vlan = request.confirms_vlan(before)
     for node in (member.id for member in after.nodes.values() if member.has_power):
         for name in dict.fromkeys(names):
-            old = _switch_checks(before, name, node, with_vlan=knows_old_vlan)
-            new = _switch_checks(after, name, node, with_vlan=knows_new_vlan)
+            old = _switch_guards(before, name, node, with_vlan=knows_old_vlan)
+            new = _switch_guards(after, name, node, with_vlan=knows_new_vlan)
             yield from new_lines(old, new)
 
 
@@ -333,7 +333,7 @@ def _has_other_adapters(request: switches.SetSwitch, before: Cluster, after: Clu
         yield f"Assert-Changed {subject} {_bound_adapters(after, request.name or request.switch)}"
 
 
-def _switch_checks(cluster: Cluster, name: str, node: NodeId, *, with_vlan: bool) -> Iterator[str]:
+def _switch_guards(cluster: Cluster, name: str, node: NodeId, *, with_vlan: bool) -> Iterator[str]:
     switch = switch_named(cluster, name)
     host = node_name(cluster, node)
     lookup = switches.get_switch(name, quoted(host))

@@ -1,4 +1,4 @@
-"""The checks before a step creates, moves, merges or deletes the files of a VM. They call functions of files.ps1."""
+"""The guards before a step creates, moves, merges or deletes the files of a VM. They call functions of files.ps1."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.runbook.check_tables import NEEDS, VM_NEEDS
-from hvgui.exchange.runbook.checks import file_is_gone, value_is
+from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
+from hvgui.exchange.runbook.guards import file_is_gone, value_is
 from hvgui.exchange.runbook.plan import ONE
-from hvgui.exchange.runbook.vm_checks import merged_file
+from hvgui.exchange.runbook.vm_guards import merged_file
 from hvgui.requests.core.powershell import (
     HAS_FILE,
     get_drive,
@@ -54,10 +54,10 @@ def _files_are_its_own(request: DeleteVm, cluster: Cluster, vm: VirtualMachine) 
     paths = [real_path(vm, merged_file(vm, disk)) for disk in vm.disks]
     if any(paths):
         yield f"Assert-Files $vm {quoted_list(filter(None, paths))}"
-    check = "Assert-OwnFiles $vm 'delete'"
+    guard = "Assert-OwnFiles $vm 'delete'"
     if shared_paths := quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id)):
-        check += f" -Kept {shared_paths}"
-    yield check
+        guard += f" -Kept {shared_paths}"
+    yield guard
 
 
 @VM_NEEDS.register(DeleteSnapshot)

@@ -1,4 +1,4 @@
-"""The checks before a step imports or copies a VM, and the report of what it has left behind if it fails."""
+"""The guards before a step imports or copies a VM, and the report of what it has left behind if it fails."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.network.switches import switch_name
-from hvgui.exchange.runbook.check_tables import LEFT_BEHIND, NEEDS
-from hvgui.exchange.runbook.checks import left_if
+from hvgui.exchange.runbook.guard_tables import LEFT_BEHIND, NEEDS
+from hvgui.exchange.runbook.guards import left_if
 from hvgui.requests.checks.import_checks import is_by_hand
 from hvgui.requests.checks.incoming_vm import IncomingVm, folder_of
 from hvgui.requests.core.powershell import quoted, quoted_list
@@ -42,10 +42,10 @@ def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[st
     if incoming is None:
         return
     node = quoted(node_name(cluster, incoming.vm.owner))
-    check = f"Assert-Export {node} $ExportFolder {quoted(incoming.export.name or incoming.vm.name)}"
+    guard = f"Assert-Export {node} $ExportFolder {quoted(incoming.export.name or incoming.vm.name)}"
     if incoming.export.guid:
-        check += f" -Id {export_ids(cluster, incoming)}"
-    yield check
+        guard += f" -Id {export_ids(cluster, incoming)}"
+    yield guard
 
 
 @NEEDS.register(ImportVm, CloneVm)
@@ -59,7 +59,7 @@ def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iter
     if vm.highly_available:
         yield f"Assert-NoRoleNamed {quoted(vm.name)}"
     folders = _own_folders(cluster, incoming)
-    # One check for all folders, because it asks every node.
+    # One guard for all folders, because it asks every node.
     unused = [quoted(folder) for folder in folders]
     if isinstance(request, ImportVm):
         unused.insert(0, "$ExportFolder")
