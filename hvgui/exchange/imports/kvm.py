@@ -116,7 +116,9 @@ def _adapter(port: Element) -> NetworkAdapter:
 
 def _other_devices(devices: Element | None) -> Iterator[str]:
     """Yield the names of the devices and media that aren't imported."""
-    for device in () if devices is None else devices:
+    if devices is None:
+        return
+    for device in devices:
         if attribute_text(device, "device") in ("cdrom", "floppy"):
             if source := _first_attribute(find_child(device, "source"), _DISK_SOURCE_ATTRIBUTES):
                 yield short_file_name(source)
