@@ -9,32 +9,16 @@ A *room* or a *size* is a row of three numbers: memory, virtual processors and t
 
 from __future__ import annotations
 
-import enum
-from typing import NamedTuple
-
 import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
-from hvgui.cluster.records.vms import Priority
-from hvgui.cluster.results.capacity import LimitedBy
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.engine.balancing import score
 from hvgui.engine.balancing.population import Population
 from hvgui.engine.balancing.restart_needs import RestartTables
 from hvgui.engine.balancing.score import Mask, Rows
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, surely_fit
-from hvgui.requests.verdicts.vm_room import MAX_COUNTED, RoomCounter
-
-MEDIUM = int(Priority.MEDIUM)
-MEASURES = score.MEASURES
-"""Only kept for programs that were written for 0.3."""
-
-MOST = MAX_COUNTED
-"""Counting stops at this number."""
 
 
 class NMinus1Capacity:
@@ -182,54 +166,3 @@ class _ClusterAfterMoves:
             self._owner = owner.copy()
             self._spare = self._spare.after_moves(cluster)
         return self._spare
-
-
-class Scarce(enum.Enum):
-    """The resource that runs out first."""
-
-    MEMORY = "memory"
-    PROCESSORS = "virtual processors"
-    PLACES = "the maximum number of running VMs"
-    CLUSTER = "the maximum number of VMs in the cluster"
-    CPU = "processor time"
-    STORAGE = "storage"
-
-
-_SCARCE = {
-    LimitedBy.MEMORY: Scarce.MEMORY,
-    LimitedBy.VCPUS: Scarce.PROCESSORS,
-    LimitedBy.CPU: Scarce.CPU,
-    LimitedBy.STORAGE: Scarce.STORAGE,
-}
-
-
-class Headroom(NamedTuple):
-    """How many more VMs fit, and what prevents another one."""
-
-    in_all: int
-    covered: int
-    """How many fit while keeping N-1 capacity for every node. 0 if a node already lacks it."""
-    ends: dict[Scarce, int]
-    """Nodes by the resource that prevents one more VM (CLUSTER: all nodes).
-
-    Empty if no node accepts VMs, or at MOST.
-    """
-    uncovered: NodeId | None
-    """The node that would lose N-1 capacity with one VM more than `covered`. None if that isn't the limiting factor."""
-    is_covered_now: bool
-
-
-def more_like(cluster: Cluster, vm: VmId) -> Headroom:
-    """Return the room of `RoomCounter`. Only kept for programs that were written for 0.3."""
-    counter = RoomCounter(cluster)
-    spare = SpareCapacity(cluster)
-    room = counter.room_for(vm)
-    up = (node.id for node in cluster.up_nodes)
-    uncovered = next((node for node in up if not spare.has_room_without(node)), None)
-    is_at_maximum = len(cluster.vms) + room.in_all >= cluster.profile.limits.vms
-    other = Scarce.CLUSTER if is_at_maximum else Scarce.PLACES
-    ends = {_SCARCE.get(room.limit_in_all, other): len(spare.hosts)} if spare.hosts else {}
-    if uncovered is not None:
-        return Headroom(room.in_all, 0, ends, uncovered, is_covered_now=False)
-    first = counter.cases[0].nodes[0] if counter.cases and room.vms < room.in_all else None
-    return Headroom(room.in_all, room.vms, ends, first, is_covered_now=True)

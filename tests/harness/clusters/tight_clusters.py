@@ -22,11 +22,12 @@ from hvgui.cluster.results.verdict import OF_LOAD, ReasonCode
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
+from hvgui.compatibility.headroom import more_like
 from hvgui.engine.balancing.planner import Wish, plan
 from hvgui.engine.balancing.population import population
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.engine.balancing.search import ChangingOwners
-from hvgui.engine.balancing.spare_guard import NMinus1Capacity, more_like
+from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.new_world import new_world
 from hvgui.lab.failures.verdicts import stopped_to_make_room
 from hvgui.lab.health.check import validate

@@ -22,7 +22,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.engine.balancing.spare_guard import Scarce, more_like
+from hvgui.compatibility.headroom import Scarce, more_like
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import snapshot
