@@ -36,7 +36,7 @@ COMMANDS = {
         "compare the model with measurements",
     ),
     "collect": CommandEntry(
-        "inventory:add_collect_arguments",
+        "collect:add_collect_arguments",
         "CLUSTER -o FILE.json [--anonymize]",
         "save the inventory of a real cluster, read with PowerShell",
     ),

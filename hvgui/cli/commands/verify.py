@@ -7,6 +7,7 @@ import textwrap
 from pathlib import Path
 
 from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
+from hvgui.cluster.values.names import count_of
 from hvgui.cluster.values.units import format_clock
 from hvgui.lab.batch.verification import BranchVerified, Verification
 from hvgui.lab.batch.verification import verify as replay_and_compare
@@ -80,8 +81,4 @@ def _branch_lines(branch: BranchVerified) -> list[str]:
 
 
 def _counts(commands: int, states: int, events: int) -> str:
-    return f"{_counted(commands, 'command')}, {_counted(states, 'state')} and {_counted(events, 'event')}"
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}" if count == 1 else f"{count:,} {noun}s"
+    return f"{count_of(commands, 'command')}, {count_of(states, 'state')} and {count_of(events, 'event')}"

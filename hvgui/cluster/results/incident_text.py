@@ -26,7 +26,7 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
-from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
 from hvgui.cluster.values.windows_errors import error_meaning, error_sentence
 
@@ -133,7 +133,7 @@ def plain_title(incident: IncidentAccount) -> str:
     if incident.kind is IncidentKind.PROBLEM or incident.has_vm_stops:
         return _fill_pattern(_failure_pattern(incident.parts[0]), incident.parts)
     if incident.kind is IncidentKind.CHANGES:
-        return f"{_count(len(incident.evidence), 'setting')} changed"
+        return f"{count_of(len(incident.evidence), 'setting')} changed"
     if incident.kind is not IncidentKind.GAP:
         return _work_title(incident)
     if incident.ended_ns is None:
@@ -176,7 +176,7 @@ def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
     if incident.ended_ns is not None:
         course += f" and took {duration_text(in_seconds(incident.ended_ns - incident.began_ns))}"
         if incident.moved_vms:
-            course += f", with {_count(incident.moved_vms, 'migration')}"
+            course += f", with {count_of(incident.moved_vms, 'migration')}"
     return f"{title}. {course}. {effect_text(incident)}"
 
 
@@ -208,7 +208,7 @@ def tally_text(incidents: Iterable[IncidentAccount]) -> str:
             counts[incident.kind] += len(incident.evidence)
         else:
             counts[incident.kind] += 1
-    phrases = [_count(counts[kind], noun) for kind, noun in _KINDS.items() if counts[kind]]
+    phrases = [count_of(counts[kind], noun) for kind, noun in _KINDS.items() if counts[kind]]
     if has_continuation:
         phrases.append("the simulated rest of an outage")
     return ", ".join(phrases)
@@ -499,7 +499,7 @@ def _return_of_stopped_vms(stops: IncidentAccount) -> str:
 def _role_sentences(incident: IncidentAccount) -> list[str]:
     sentences = [role_sentence(role) for role in incident.roles[:_MAX_NAMED]]
     if len(incident.roles) > _MAX_NAMED:
-        sentences.append(f"{_count(len(incident.roles) - _MAX_NAMED, 'more role')} went offline.")
+        sentences.append(f"{count_of(len(incident.roles) - _MAX_NAMED, 'more role')} went offline.")
     return sentences
 
 
@@ -523,11 +523,11 @@ def effect_line(incident: IncidentAccount) -> str:
 def _line_on_stops(incident: IncidentAccount) -> str:
     if not incident.vms:
         if incident.roles:
-            return f"{_count(len(incident.roles), 'role')} offline for {down_text(incident.roles)}"
+            return f"{count_of(len(incident.roles), 'role')} offline for {down_text(incident.roles)}"
         return _effect_without_vms(incident)
     if waiting := _with_recovery(incident, VmRecovery.WAITING):
-        return f"{_count(len(waiting), 'VM')} {_present_state(waiting)}"
-    vms = _count(len(incident.vms), "VM")
+        return f"{count_of(len(waiting), 'VM')} {_present_state(waiting)}"
+    vms = count_of(len(incident.vms), "VM")
     if not incident.has_all_vms:
         vms = f"At least {vms}"
     if left_off := _with_recovery(incident, VmRecovery.LEFT_OFF):
@@ -536,7 +536,7 @@ def _line_on_stops(incident: IncidentAccount) -> str:
     if not stopped:
         return f"{vms} may have been down"
     if len(stopped) < len(incident.vms):
-        vms = f"At least {_count(len(stopped), 'VM')}"
+        vms = f"At least {count_of(len(stopped), 'VM')}"
     return f"{vms} {_past_state(stopped)} for {down_text(stopped)}"
 
 
@@ -750,7 +750,7 @@ def _work_title(incident: IncidentAccount) -> str:
         done = f"{names} {was} restarted"
     else:
         work = "Rolling maintenance"
-        done = f"{_count(len(nodes), 'node')} {was} maintained"
+        done = f"{count_of(len(nodes), 'node')} {was} maintained"
     if incident.ending is not None and incident.ending is not WorkEnding.COMPLETED:
         return f"{work} {_POOR_ENDINGS[incident.ending]}"
     if incident.ended_ns is None:
@@ -777,7 +777,7 @@ def _changed_objects(incident: IncidentAccount) -> str:
 
 def _logs_of_gap(gap: IncidentAccount) -> str:
     if gap.logged_outages:
-        return f"Windows logged {_count(gap.logged_outages, 'outage')}"
+        return f"Windows logged {count_of(gap.logged_outages, 'outage')}"
     if gap.logged_errors:
         errors = plural(gap.logged_errors, "error or warning", "errors or warnings")
         return f"Windows logged {gap.logged_errors:,} {errors}"
@@ -786,10 +786,6 @@ def _logs_of_gap(gap: IncidentAccount) -> str:
     if any(spot.kind is not BlindSpotKind.NOT_FOLLOWED for spot in gap.blind_spots):
         return "Windows' logs only cover a part of it"
     return "Windows logged no failure"
-
-
-def _count(number: int, noun: str) -> str:
-    return f"{number:,} {noun}{plural(number, '', 's')}"
 
 
 def _joined(*sentences: str) -> str:

@@ -27,6 +27,11 @@ def plural(count: int, for_one: str, for_many: str) -> str:
     return for_one if count == 1 else for_many
 
 
+def count_of(count: int, noun: str) -> str:
+    """Return `1 VM` or `2,400 VMs`."""
+    return f"{count:,} {noun}{plural(count, '', 's')}"
+
+
 def as_file_name(name: str) -> str:
     """Return a name without the characters that Windows forbids in files. The VMs of real clusters may have any."""
     return _NOT_IN_FILE_NAMES.sub("_", name)

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 
 import msgspec
 
+from hvgui.cluster.values.names import count_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.tables.table import ListedVm
 
@@ -27,12 +28,12 @@ class ListSummary(msgspec.Struct, frozen=True):
     @property
     def totals(self) -> str:
         """Return `4 VMs (3 running) with 10 virtual processors, 160 GB of memory and 1.3 TB of disks`."""
-        vms = _counted(self.vms, "VM")
+        vms = count_of(self.vms, "VM")
         if self.running != self.vms:
             vms += f" ({self.running:,} running)"
         memory = format_bytes(self.memory_bytes)
         disks = _disks(self.disk_bytes)
-        return f"{vms} with {_counted(self.vcpus, 'virtual processor')}, {memory} of memory and {disks}"
+        return f"{vms} with {count_of(self.vcpus, 'virtual processor')}, {memory} of memory and {disks}"
 
 
 def summarize(vms: Sequence[ListedVm]) -> ListSummary:
@@ -54,14 +55,10 @@ def summarize(vms: Sequence[ListedVm]) -> ListSummary:
 def describe_vm(vm: ListedVm) -> str:
     """Return `SQL01: 8 processors, 64 GB of memory, 2 TB of disks`."""
     memory = format_bytes(vm.memory_bytes)
-    return f"{vm.name}: {_counted(vm.vcpus, 'processor')}, {memory} of memory, {_disks(vm.disk_bytes)}"
+    return f"{vm.name}: {count_of(vm.vcpus, 'processor')}, {memory} of memory, {_disks(vm.disk_bytes)}"
 
 
 def _disks(size_bytes: int) -> str:
     if size_bytes:
         return f"{format_bytes(size_bytes)} of disks"
     return "no disk sizes"
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"

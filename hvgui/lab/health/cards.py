@@ -39,7 +39,7 @@ from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.storage.pool_health import Loss, outlook
 from hvgui.cluster.rules.storage.storage_access import offline_pool_luns
 from hvgui.cluster.values.marks import marked
-from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.growth import growth_card
 from hvgui.lab.maintenance.night import Tried
@@ -49,7 +49,7 @@ from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.checks.storage_checks import vms_on_san
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover_rules.reason_text import reason_clause
-from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, about, count_of, of_cluster, of_vms, some_vms
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, about, of_cluster, of_vms, some_vms
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix
 from hvgui.requests.verdicts.failure_text import (
     state_each_place,

@@ -10,9 +10,9 @@ from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.calendar import format_date
+from hvgui.cluster.values.names import count_of
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_since
 from hvgui.lab.health.only_in_lab import NOT_READ
-from hvgui.requests.findings.parts import count_of
 from hvgui.requests.health.report import HealthFinding, HealthSince, SinceLine
 
 _Topic = Literal["findings", "vms", "memory", "storage", "updates", "moves", "other"]

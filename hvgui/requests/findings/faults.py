@@ -18,8 +18,8 @@ from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.storage.node_drives import with_present_drives
 from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.names import list_names, plural
-from hvgui.requests.findings.parts import count_of, key_of, of_cluster, of_node, of_pool, of_vms, of_volume
+from hvgui.cluster.values.names import count_of, list_names, plural
+from hvgui.requests.findings.parts import key_of, of_cluster, of_node, of_pool, of_vms, of_volume
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _MAX_DETAILS = 20

@@ -14,6 +14,7 @@ from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity, Urgency
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import count_of
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
@@ -136,11 +137,6 @@ def one_if_many(findings: Sequence[HealthFinding], title: str, consequence: str,
         details=tuple(details),
     )
     return [together]
-
-
-def count_of(count: int, noun: str) -> str:
-    """Return `1 VM` or `24 VMs`."""
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"
 
 
 def some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:

@@ -22,14 +22,13 @@ from hvgui.cluster.rules.vms.protection import (
 )
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.names import count_of, plural
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.findings.parts import (
     CRITICAL,
     INFO,
     WARNING,
-    count_of,
     key_of,
     of_vm,
     of_vms,

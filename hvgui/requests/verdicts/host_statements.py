@@ -24,12 +24,12 @@ from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.reported_faults import faults_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead, known_room, places_of, reserved_bytes
 from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
-from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.faults import findings_on
 from hvgui.requests.findings.join import endangering
-from hvgui.requests.findings.parts import count_of, some_vms
+from hvgui.requests.findings.parts import some_vms
 from hvgui.requests.findings.volumes import full_drive, full_volume
 from hvgui.requests.health.report import HealthFinding
 

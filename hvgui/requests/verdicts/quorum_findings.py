@@ -19,9 +19,9 @@ from hvgui.cluster.rules.quorum import (
     witness_lun,
 )
 from hvgui.cluster.rules.storage.pool_health import PoolOutage, pool_quorum
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import count_of, list_names
 from hvgui.requests.failover_rules.n_minus_1 import offline_then
-from hvgui.requests.findings.parts import CRITICAL, count_of, of_cluster
+from hvgui.requests.findings.parts import CRITICAL, of_cluster
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _UNREAD_QUORUM = FactGap(Topic.QUORUM, GapCause.MISSING)

@@ -13,8 +13,9 @@ from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.storage_access import volume_state
 from hvgui.cluster.rules.storage.volume_space import rating_of_share
+from hvgui.cluster.values.names import count_of
 from hvgui.cluster.values.units import format_bytes
-from hvgui.requests.findings.parts import as_statement, count_of
+from hvgui.requests.findings.parts import as_statement
 from hvgui.requests.findings.volumes import full_volume
 from hvgui.requests.findings.witness import failed_witness, witness_disk
 

@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage_pool import DriveState, Health
 from hvgui.cluster.records.vm_settings import CheckpointType, MoveType, StartAction, StopAction
 from hvgui.cluster.records.vms import Failback, Priority, VmState
 from hvgui.cluster.releases.profiles import Transport
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import count_of, list_names
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_seconds
 
 _Facts = Mapping[str, Any]
@@ -59,10 +59,6 @@ def change_words(fact: str, old: _Facts, new: _Facts) -> ChangeWords:
     return ChangeWords(_HAS_PHRASES[fact](old[fact]), _HAS_PHRASES[fact](new[fact]))
 
 
-def _counted(number: int | str, noun: str) -> str:
-    return f"{number} {noun}" if int(number) == 1 else f"{number} {noun}s"
-
-
 def _listed(noun: str, if_empty: str = "") -> Callable[[tuple[str, ...]], str]:
     """Return the function that words a list of names, such as "the preferred owners HV1 and HV2"."""
     plural = f"{noun}es" if noun.endswith(("ch", "ss")) else f"{noun}s"
@@ -83,10 +79,10 @@ def _witness(value: tuple[str, str]) -> str:
 
 
 def _gpus(value: tuple[str, str]) -> str:
-    count, partitions = value
-    gpus = _counted(count, "GPU")
-    if int(partitions):
-        return f"{gpus} with {_counted(partitions, 'partition')} each"
+    count, partitions = map(int, value)
+    gpus = count_of(count, "GPU")
+    if partitions:
+        return f"{gpus} with {count_of(partitions, 'partition')} each"
     return gpus
 
 
@@ -118,7 +114,7 @@ def _quarantine(seconds: int) -> str:
 
 def _drives(value: tuple[str, str, str]) -> str:
     count, size_bytes, media = value
-    drives = _counted(count, f"{media} drive".strip())
+    drives = count_of(int(count), f"{media} drive".strip())
     return f"{drives} with {format_bytes(int(size_bytes))}"
 
 
@@ -140,11 +136,11 @@ _HAS_PHRASES: dict[str, Callable[[Any], str]] = {
     "processor model": str,
     "windows": str,
     "vote": lambda has: "a vote" if has else "no vote",
-    "live migrations": lambda count: _counted(count, "simultaneous live migration"),
+    "live migrations": lambda count: count_of(count, "simultaneous live migration"),
     "gpus": _gpus,
-    "numa nodes": lambda count: _counted(count, "NUMA node"),
-    "dvd drives": lambda count: _counted(count, "DVD drive"),
-    "scsi controllers": lambda count: _counted(count, "SCSI controller"),
+    "numa nodes": lambda count: count_of(count, "NUMA node"),
+    "dvd drives": lambda count: count_of(count, "DVD drive"),
+    "scsi controllers": lambda count: count_of(count, "SCSI controller"),
     "guest system": lambda system: f"the guest system {system}",
     "size": lambda size: f"a size of {format_bytes(size)}",
     "resiliency": lambda kind: f"the resiliency {kind}",
@@ -152,21 +148,21 @@ _HAS_PHRASES: dict[str, Callable[[Any], str]] = {
     "role": _NETWORK_ROLES.__getitem__,
     "speed": format_link_speed,
     "members": _listed("VM"),
-    "processors": lambda count: _counted(count, "processor"),
+    "processors": lambda count: count_of(count, "processor"),
     "dynamic memory": _dynamic_memory,
-    "disks": lambda value: f"{_counted(value[0], 'disk')}, {format_bytes(int(value[1]))}",
-    "adapters": lambda count: _counted(count, "network adapter"),
+    "disks": lambda value: f"{count_of(int(value[0]), 'disk')}, {format_bytes(int(value[1]))}",
+    "adapters": lambda count: count_of(count, "network adapter"),
     "switches": _switches,
     "iso": lambda path: f"the ISO {path}" if path else "an empty DVD drive",
-    "devices": lambda count: _counted(count, "assigned device"),
+    "devices": lambda count: count_of(count, "assigned device"),
     "version": lambda version: f"configuration version {version}",
     "priority": lambda value: f"the priority {Priority(value).name.replace('_', ' ').title()}",
     "preferred owners": _listed("preferred owner"),
     "possible owners": _listed("possible owner", "all nodes as possible owners"),
     "anti-affinity": _listed("anti-affinity class"),
     "transport": lambda transport: f"live migration {_TRANSPORTS[Transport(transport)]}",
-    "parallel migrations": lambda count: f"{_counted(count, 'simultaneous live migration')} per node",
-    "storage migrations": lambda count: f"{_counted(count, 'simultaneous storage migration')} per node",
+    "parallel migrations": lambda count: f"{count_of(count, 'simultaneous live migration')} per node",
+    "storage migrations": lambda count: f"{count_of(count, 'simultaneous storage migration')} per node",
     "smb limit": lambda percent: (
         f"an SMB bandwidth limit of {percent} %" if float(percent) else "no SMB bandwidth limit"
     ),
@@ -175,7 +171,7 @@ _HAS_PHRASES: dict[str, Callable[[Any], str]] = {
     "balancer level": lambda level: f"{label(BalancerLevel(level))} aggressiveness of load balancing",
     "resiliency level": lambda level: f"the resiliency level '{level}'",
     "resiliency period": lambda seconds: f"a resiliency period of {format_seconds(seconds)}",
-    "quarantine threshold": lambda count: f"a quarantine threshold of {_counted(count, 'failure')}",
+    "quarantine threshold": lambda count: f"a quarantine threshold of {count_of(count, 'failure')}",
     "quarantine duration": _quarantine,
     "preferred site": _preferred_site,
     "enforced anti-affinity": lambda is_enforced: f"{'enforced' if is_enforced else 'soft'} anti-affinity",
@@ -192,7 +188,7 @@ _HAS_PHRASES: dict[str, Callable[[Any], str]] = {
     ),
     "services off": _listed("disabled integration service"),
     "failover threshold": lambda most: (
-        f"a limit of {_counted(most, 'failure')}" if most else "the default limit of failures"
+        f"a limit of {count_of(int(most), 'failure')}" if most else "the default limit of failures"
     ),
     "failover period": lambda hours: f"a failover period of {hours} h",
     "failback": _failback,

@@ -28,7 +28,7 @@ from hvgui.cluster.rules.storage.storage_access import is_working, reaches_lun, 
 from hvgui.cluster.rules.storage.volume_space import places_of
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.capacity import without_explained_vms
@@ -39,7 +39,6 @@ from hvgui.requests.findings.parts import (
     CRITICAL,
     WARNING,
     as_finding,
-    count_of,
     key_of,
     of_cluster,
     of_node,

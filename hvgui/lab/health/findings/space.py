@@ -31,7 +31,7 @@ from hvgui.cluster.rules.vms.checkpoint_age import checkpoint_age
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId, VolumeId
-from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.names import count_of, plural
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.lab.capacity.changes import RISE_SHARE, extended_bytes, use_to_plan_for
 from hvgui.lab.health.evidence import HealthEvidence
@@ -42,7 +42,6 @@ from hvgui.requests.findings.parts import (
     CRITICAL,
     INFO,
     WARNING,
-    count_of,
     key_of,
     of_node,
     of_vm,

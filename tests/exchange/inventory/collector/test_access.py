@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from hvgui.cli import main
-from hvgui.cli.commands import inventory as inventory_command
+from hvgui.cli.commands import collect as collect_command
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import AccessBarrier, Topic
 from hvgui.cluster.records.sources import Source
@@ -123,7 +123,7 @@ def test_trusted_hosts_is_not_given_as_the_whole_cure() -> None:
 @EACH_BARRIER
 def test_collect_only_succeeds_if_a_node_was_read(barrier, folder, tmp_path, monkeypatch, capsys) -> None:
     content = (folder / f"{barrier.value}.json").read_bytes()
-    monkeypatch.setattr(inventory_command, "collect", lambda _cluster, path, *_: path.write_bytes(content))
+    monkeypatch.setattr(collect_command, "collect", lambda _cluster, path, *_: path.write_bytes(content))
     code = main(["collect", "OFFICE", "-o", str(tmp_path / "office.json")])
     output = capsys.readouterr().out
     assert code == (1 if barrier is AccessBarrier.DENIED else 0)
