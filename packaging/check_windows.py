@@ -32,6 +32,7 @@ Parts = dict[str, Callable[[], str | None]]
 """Checks by name. Each returns details for the summary, if it has any, or raises SetupError."""
 
 QUICK_TESTS = ("-m", "not thorough")
+ALL_TESTS = ("-m", "thorough or not thorough")
 DIALOG_STORIES = (
     "tests/stories/migration/test_live_migration.py",
     "tests/stories/storage/test_add_disk.py",
@@ -80,10 +81,11 @@ def main() -> int:
 def _parts(wine: Wine, options: argparse.Namespace) -> Parts:
     if options.tests is not None:
         return {"Tests": lambda: run_tests(wine, *options.tests)}
+    selection = QUICK_TESTS if options.short else (*ALL_TESTS, *other_stories_ignored())
     from_source: Parts = {
         "Migrate, export and import from the source": lambda: use(wine, _SOURCE),
         "Labs between Windows and Linux": lambda: exchange_labs(wine),
-        "Tests": lambda: run_tests(wine, *(QUICK_TESTS if options.short else other_stories_ignored())),
+        "Tests": lambda: run_tests(wine, *selection),
     }
     installed: Parts = {"Freeze, install, use, upgrade and uninstall": lambda: check_installer(wine)}
     parts: Parts = {}

@@ -1,4 +1,4 @@
-"""`quick_cases` leaves the other cases of a test to CI, and notices a name that no case has."""
+"""Which tests run when: a bare `pytest` runs the quick ones, and `quick_cases` leaves the other cases to CI."""
 
 from __future__ import annotations
 
@@ -7,6 +7,8 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+
+import pytest
 
 from tests.harness.quick_cases import WHOLE_IN_CI
 
@@ -23,12 +25,38 @@ def test_other(): ...
 
 
 def collected(folder: Path, names: str, *options: str) -> str:
+    return printed_by_pytest(folder, names, "--collect-only", "--quiet", *options)
+
+
+def printed_by_pytest(folder: Path, names: str, *options: str) -> str:
     (folder / "test_cases.py").write_text(CASES.format(names=names))
     (folder / "pytest.ini").write_text(f'[pytest]\npythonpath = "{TOP.as_posix()}"', encoding="utf-8")
     variables = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}
     variables["PYTEST_DISABLE_PLUGIN_AUTOLOAD"] = "1"
-    command = [sys.executable, "-m", "pytest", "-p", "tests.harness.quick_cases", "--collect-only", "--quiet", *options]
+    command = [sys.executable, "-m", "pytest", "-p", "tests.harness.quick_cases", *options]
     return subprocess.run(command, cwd=folder, env=variables, capture_output=True, text=True, check=False).stdout
+
+
+@pytest.mark.quick_cases("bare")
+@pytest.mark.parametrize(
+    ("arguments", "passed_count", "has_note"),
+    [
+        pytest.param("", 2, True, id="bare"),
+        ("-k release", 1, True),
+        ("-m thorough", 3, False),
+        ("test_cases.py", 5, False),
+        ("test_cases.py::test_release[2016]", 1, False),
+        ("-p xdist.plugin -n 1", 2, True),
+        ("-p xdist.plugin -n 1 -m thorough", 3, False),
+        ("-p xdist.plugin -n 1 test_cases.py", 5, False),
+    ],
+)
+def test_thorough_tests_run_only_if_a_path_or_a_mark_selects_them(
+    tmp_path: Path, arguments: str, passed_count: int, has_note: bool
+) -> None:
+    printed = printed_by_pytest(tmp_path, "'2025'", *arguments.split())
+    assert f" {passed_count} passed" in printed
+    assert ("pytest -m thorough" in printed) == has_note
 
 
 def test_only_the_cases_that_are_not_named_are_thorough(tmp_path: Path) -> None:

@@ -89,9 +89,11 @@ def test(arguments: list[str]) -> int:
 
 
 def coverage(arguments: list[str]) -> int:
-    """Run the tests with coverage measurement. Prints a table, and writes an HTML report to build/coverage."""
+    """Run all tests with coverage measurement. Prints a table, and writes an HTML report to build/coverage."""
     python = str(prepare("test,coverage").python)
-    if _pytest(python, ["--cov", "--cov-report=term", "--cov-report=html", *arguments]):
+    if _pytest(
+        python, ["-m", "thorough or not thorough", "--cov", "--cov-report=term", "--cov-report=html", *arguments]
+    ):
         return 0
     return 1
 

@@ -1,5 +1,7 @@
 """Decides when a test runs: in the test command, also in `.ci/run` (`thorough`), or only in `.ci/release` (`release`).
 
+A bare `pytest` runs the quick tests. With a path or `-m`, it runs all the tests that these select.
+
 `@pytest.mark.quick_cases("2025", "*-pool")` names the cases of a test that stay quick, by patterns of their IDs. It
 marks the other cases as `thorough`. Most thorough cases of a sweep are marked `release` too, so that a new seed, font
 or sample costs CI little. Mark a thorough test of several seconds `release` yourself, unless it's a sweep or a guard.
@@ -28,12 +30,26 @@ WHOLE_IN_CI = (
     "tests/test_moved.py",
 )
 
+_IS_BARE_RUN = pytest.StashKey[bool]()
+
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marks."""
-    config.addinivalue_line("markers", "thorough: the test command leaves it out")
+    """Register the marks, and select the quick tests if the command line selects none."""
+    config.addinivalue_line("markers", "thorough: a bare pytest and the test command leave it out")
     config.addinivalue_line("markers", "release: a thorough test that .ci/run leaves to .ci/release")
     config.addinivalue_line("markers", "quick_cases(*ids): the other cases of this test are thorough")
+    has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
+    config.stash[_IS_BARE_RUN] = not has_paths and not config.option.markexpr
+    if config.stash[_IS_BARE_RUN]:
+        config.option.markexpr = "not thorough"
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    """Say what a bare run has left out."""
+    if config.stash[_IS_BARE_RUN]:
+        terminalreporter.write_line(
+            "The thorough tests were left out. Run them with `pytest -m thorough`, or all tests with `pytest tests`."
+        )
 
 
 @pytest.hookimpl(wrapper=True)

@@ -347,7 +347,15 @@ def test_coverage_runs_only_pytest_with_its_reports(monkeypatch: pytest.MonkeyPa
     )
     assert commands.main(["coverage", "tests/cli"], "") == code
     assert extras == ["test,coverage"]
-    assert [line[-4:] for line in ran] == [["--cov", "--cov-report=term", "--cov-report=html", "tests/cli"]]
+    (line,) = ran
+    assert line[-6:] == [
+        "-m",
+        "thorough or not thorough",
+        "--cov",
+        "--cov-report=term",
+        "--cov-report=html",
+        "tests/cli",
+    ]
 
 
 @pytest.mark.skipif(not (ROOT / ".pre-commit-config.yaml").exists(), reason="this isn't a complete checkout")
