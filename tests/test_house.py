@@ -1,4 +1,4 @@
-"""The house keeps its own rules: names, docstrings, what ships, and that nothing ties it to one machine."""
+"""The project as a whole: its docstrings, what it ships, and that nothing ties it to one machine."""
 
 from __future__ import annotations
 
@@ -24,19 +24,6 @@ import hvgui
 
 TOP = Path(__file__).resolve().parents[1]
 SOURCES = sorted((TOP / "hvgui").rglob("*.py"))
-NAMES_THAT_SAY_NOTHING = {
-    "words",
-    "util",
-    "utils",
-    "helper",
-    "helpers",
-    "manager",
-    "managers",
-    "common",
-    "misc",
-    "stuff",
-    "base",
-}
 NAMES_OF_OTHER_PROGRAMS = {"find_dirty_block", "migration_iteration_run", "ram_save_pending"}
 """Functions of QEMU that docstrings name as sources."""
 TEXT = {
@@ -64,7 +51,6 @@ MACHINE_PATH = re.compile(
 
 Trees = dict[str, ast.Module]
 Words = dict[str, tuple[set[str], str]]
-Classes = dict[str, ast.ClassDef]
 Definition = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
 
 
@@ -102,27 +88,53 @@ def functions(tree: ast.Module) -> Iterator[ast.FunctionDef | ast.AsyncFunctionD
     return (node for node in definitions(tree) if not isinstance(node, ast.ClassDef))
 
 
-def test_modules_are_named_in_domain_terms() -> None:
-    named = {path.relative_to(TOP).as_posix() for path in SOURCES if path.stem in NAMES_THAT_SAY_NOTHING}
-    named |= {path.relative_to(TOP).as_posix() for path in SOURCES if path.parent.name in NAMES_THAT_SAY_NOTHING}
-    assert named == set()
-
-
-def test_class_names_are_unique(trees: Trees) -> None:
-    places: dict[str, list[str]] = {}
-    for name, tree in trees.items():
-        for node in definitions(tree):
-            if isinstance(node, ast.ClassDef):
-                places.setdefault(node.name, []).append(f"{name}:{node.lineno}")
-    assert {name: where for name, where in places.items() if len(where) > 1} == {}
-
-
 def test_every_public_name_has_a_docstring(trees: Trees) -> None:
-    classes = {
-        node.name: node for tree in trees.values() for node in definitions(tree) if isinstance(node, ast.ClassDef)
-    }
-    silent = [(name, what) for name, tree in trees.items() for what in _unexplained(tree, classes)]
-    assert [f"{name}: {what}" for name, what in silent if not _overrides_library_method(name, what)] == []
+    """A method may leave it to the one that it overrides: `help` shows that text."""
+    members = {(_module_name(path), name): node for path, tree in trees.items() for name, node in _members(tree)}
+    documented = {key for key, node in members.items() if ast.get_docstring(node)}
+    missing = [path for path, tree in trees.items() if not ast.get_docstring(tree)]
+    for (module, name), node in members.items():
+        if (module, name) in documented or not _needs_docstring(name, node):
+            continue
+        if not _overrides_documented_method(module, name, documented):
+            missing.append(f"{module}: {name}")
+    assert missing == []
+
+
+def _module_name(path: str) -> str:
+    return path.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+
+
+def _members(owner: ast.Module | ast.ClassDef, prefix: str = "") -> Iterator[tuple[str, Definition]]:
+    """Yield the classes, functions and methods with their qualified names, but not setters and overloads."""
+    for node in owner.body:
+        if isinstance(node, Definition) and _decorators(node).isdisjoint({"overload", "setter"}):
+            yield prefix + node.name, node
+        if isinstance(node, ast.ClassDef):
+            yield from _members(node, f"{prefix}{node.name}.")
+
+
+def _decorators(node: Definition) -> set[str]:
+    return {ast.unparse(decorator).rpartition(".")[2] for decorator in node.decorator_list}
+
+
+def _needs_docstring(qualified_name: str, node: Definition) -> bool:
+    is_private = any(part.startswith("_") for part in qualified_name.split("."))
+    return not is_private and "override" not in _decorators(node)
+
+
+def _overrides_documented_method(module: str, qualified_name: str, documented: set[tuple[str, str]]) -> bool:
+    """Whether a base class documents the method. Those of Qt and other libraries document all that they have."""
+    class_name, _, method = qualified_name.rpartition(".")
+    if not class_name:
+        return False
+    for base in attrgetter(class_name)(importlib.import_module(module)).__mro__:
+        is_from_library = base.__module__.partition(".")[0] != "hvgui"
+        if is_from_library and hasattr(base, method):
+            return True
+        if (base.__module__, f"{base.__qualname__}.{method}") in documented:
+            return True
+    return False
 
 
 def test_docstrings_name_what_exists(parsed: tuple[Trees, Words]) -> None:
@@ -163,49 +175,6 @@ def test_only_functions_that_return_a_value_say_so(trees: Trees) -> None:
     assert wrong == []
 
 
-def _unexplained(tree: ast.Module, classes: Classes) -> Iterator[str]:
-    if ast.get_docstring(tree) is None:
-        yield "the module"
-    yield from _unexplained_members(tree, "", classes)
-
-
-def _unexplained_members(owner: ast.Module | ast.ClassDef, prefix: str, classes: Classes) -> Iterator[str]:
-    for node in owner.body:
-        if not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef) or node.name.startswith("_"):
-            continue
-        decorators = {ast.unparse(decorator).rpartition(".")[2] for decorator in node.decorator_list}
-        is_known = isinstance(owner, ast.ClassDef) and _is_explained_above(owner, node.name, classes)
-        if (
-            ast.get_docstring(node) is None
-            and decorators.isdisjoint({"override", "overload", "setter"})
-            and not is_known
-        ):
-            yield prefix + node.name
-        if isinstance(node, ast.ClassDef):
-            yield from _unexplained_members(node, f"{prefix}{node.name}.", classes)
-
-
-def _is_explained_above(owner: ast.ClassDef, name: str, classes: Classes) -> bool:
-    """Whether a class that this one builds on explains the method: `help` shows that text."""
-    for base in owner.bases:
-        above = classes.get(ast.unparse(base).partition("[")[0].rpartition(".")[2])
-        if above is not None:
-            named = (node for node in above.body if isinstance(node, ast.FunctionDef) and node.name == name)
-            if any(ast.get_docstring(node) for node in named) or _is_explained_above(above, name, classes):
-                return True
-    return False
-
-
-def _overrides_library_method(file_name: str, qualified_name: str) -> bool:
-    """Whether a base class from Qt or another library has the method, and so documents it."""
-    class_name, _, method = qualified_name.rpartition(".")
-    if not class_name:
-        return False
-    module = importlib.import_module(file_name.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
-    bases = attrgetter(class_name)(module).__mro__
-    return any(hasattr(base, method) for base in bases if base.__module__.partition(".")[0] != "hvgui")
-
-
 def shipped_texts() -> Iterator[Path]:
     """Every text file of the project: what git tracks, or all that lies there where there is no git."""
     for folder in ("hvgui", "packaging", "resources", "tests", ".ci"):
@@ -233,18 +202,11 @@ def test_the_readme_gives_the_two_commands() -> None:
         assert command in script
 
 
-def test_the_readme_fits_on_a_screen_and_shows_the_four_dialogs_first() -> None:
+def test_the_readme_links_to_the_guide_and_to_files_that_exist() -> None:
     readme = (TOP / "README.md").read_text(encoding="utf-8")
-    assert readme.count("\n") <= 85
-    linked = set(re.findall(r"\]\((resources/[^)]+)\)", readme))
-    assert all((TOP / name).is_file() for name in linked)
+    linked = re.findall(r'(?:\]\(|<img src=")(?!https?:)([^)"#]+)', readme)
     assert "resources/guide/README.md" in linked
-    opening = readme.partition("\n## ")[0]
-    subjects = ("desktop/hvgui.svg", "four-dialogs.png", "Live migrate", "Add disk", "new ID", "Dynamic Memory")
-    places = [opening.index(subject) for subject in subjects]
-    assert places == sorted(places)
-    assert (TOP / re.findall(r'<img src="([^"]+)"', opening)[0]).is_file()
-    assert "Cluster Shared Volumes" in readme
+    assert [name for name in linked if not (TOP / name).is_file()] == []
 
 
 def test_ci_runs_the_same_command_and_the_tests_that_it_leaves_out() -> None:

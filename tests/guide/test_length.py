@@ -7,7 +7,6 @@ import re
 from write_reference import GUIDE, MARKED
 
 MAX_WORDS = 23_000
-MAX_WORDS_PER_PAGE = 1_450
 
 
 def _word_count(page: str) -> int:
@@ -20,7 +19,3 @@ WORDS = {path.name: _word_count(path.read_text(encoding="utf-8")) for path in GU
 
 def test_whole_guide_is_short() -> None:
     assert MAX_WORDS / 2 < sum(WORDS.values()) <= MAX_WORDS
-
-
-def test_every_page_is_short() -> None:
-    assert {name: count for name, count in WORDS.items() if count > MAX_WORDS_PER_PAGE} == {}

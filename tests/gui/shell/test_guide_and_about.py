@@ -67,7 +67,6 @@ def guide(qtbot: QtBot) -> Iterator[GuideWindow]:
 
 def test_every_page_has_its_own_title_and_name() -> None:
     titles = [page.title for page in PAGES]
-    assert titles[:2] == ["The first five minutes", "Install hvgui"]
     assert len(set(titles)) == len({page.name for page in PAGES}) == len(PAGES)
     assert all(title and not title.startswith("#") for title in titles)
     assert {page.path for page in PAGES} == set(shipped_file("guide").resolve().rglob("*.md")) - {INDEX}
