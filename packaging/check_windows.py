@@ -102,14 +102,14 @@ def run_parts(parts: Parts, clean_up: Callable[[], None]) -> bool:
     for name, part in parts.items():
         began = time.monotonic()
         try:
-            verdict, details = "passed", part() or ""
+            result, details = "passed", part() or ""
         except (SetupError, OSError) as problem:
-            verdict = "FAILED"
+            result = "FAILED"
             details = str(problem)
             has_passed = False
         finally:
             clean_up()
-        lines.append(f"{name}: {verdict} in {(time.monotonic() - began) / 60:.1f} min")
+        lines.append(f"{name}: {result} in {(time.monotonic() - began) / 60:.1f} min")
         lines += [f"    {line}" for line in details.splitlines()]
     print_heading("Summary")
     print_status("\n".join((*lines, f"The Windows build {'passed' if has_passed else 'FAILED'} under Wine.")))

@@ -379,7 +379,7 @@ def commands(hands: Hands, prefix: str = "") -> None:
         for words, refs in selections.items():
             context.refs = refs
             hands.window.registry.refresh()
-            if hands.window.registry.checker.verdict(command).enabled:
+            if hands.window.registry.checker.availability(command).enabled:
                 hands.does(f"{command.id}, {words}", partial(_give, hands, command.id), 0.5)
                 hands.close_dialogs()
 

@@ -158,10 +158,10 @@ def _marks(row: ComparedRow) -> list[str]:
     return marks
 
 
-def _yes_or_no(verdict: bool | None) -> str:
-    if verdict is None:
+def _yes_or_no(answer: bool | None) -> str:
+    if answer is None:
         return "?"
-    if verdict:
+    if answer:
         return "yes"
     return "no"
 

@@ -80,7 +80,7 @@ class Brief(msgspec.Struct, frozen=True):
     def headline_and_quiet_line(self) -> tuple[str, str]:
         """Return the first sentence, and the rest: a problem comes with its reason or its cure."""
         if self.rating.is_trouble and not self.code:
-            # Only a problem is known to begin with what is wrong. A verdict may end with it.
+            # Only a problem is known to begin with what is wrong. Another answer may end with it.
             return self.sentence, self.outcome
         headline, *rest = sentences_of(self.sentence) or ("",)
         return headline, " ".join(filter(None, (*rest, self.outcome)))

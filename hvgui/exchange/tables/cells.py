@@ -21,7 +21,7 @@ from hvgui.exchange.tables.table import (
     PLAUSIBLE_DISK_BYTES,
     PLAUSIBLE_MEMORY_BYTES,
     SourceTable,
-    Verdict,
+    VerdictName,
     cell_text,
     column_letters,
     without_zero_decimals,
@@ -74,7 +74,7 @@ class SizeKind(msgspec.Struct, frozen=True):
     """A single size below this may have been typed in the next larger unit."""
     max_usual_bytes: int
     """The next larger unit is worth a question if the typical VM stays below this with it."""
-    decides: tuple[Verdict, ...]
+    decides: tuple[VerdictName, ...]
 
 
 MEMORY = SizeKind(_memory_unit, PLAUSIBLE_MEMORY_BYTES, 128 * MIB, 768 * GIB, N_MINUS_1)

@@ -18,7 +18,7 @@ from hvgui.exchange.tables.headings import DISK_WORDS, MEMORY_WORDS, PROCESSOR_W
 from hvgui.exchange.tables.loads import load_columns
 from hvgui.exchange.tables.questions import BOTH, N_MINUS_1, STORAGE, TableQuestions
 from hvgui.exchange.tables.remarks import RemarkedNeeds, needs_beyond, siblings_in
-from hvgui.exchange.tables.table import Verdict, unit_of
+from hvgui.exchange.tables.table import VerdictName, unit_of
 
 UNUSED = "unused"
 _FACTOR = re.compile(r"socket|sockel|\b(?:per|pro|par)\b")
@@ -185,7 +185,7 @@ class OtherColumns:
             f"Do the notes in '{label}' make the VMs larger or more? For {names[0] or 'one row'}, "
             f"'{' '.join(texts[row].split())[:60]}' would mean {first}.{others}"
         )
-        decides: tuple[Verdict, ...] = ()
+        decides: tuple[VerdictName, ...] = ()
         if any(needs.count or needs.vcpus or needs.memory_bytes for needs in needs_by_row.values()):
             decides += N_MINUS_1
         if any(needs.count or needs.disk_bytes for needs in needs_by_row.values()):
@@ -249,7 +249,7 @@ class OtherColumns:
             self._examine_number(place)
 
     def _ask(
-        self, place: int, meaning: str, uses: Sequence[str], decides: tuple[Verdict, ...], rows: Sequence[int]
+        self, place: int, meaning: str, uses: Sequence[str], decides: tuple[VerdictName, ...], rows: Sequence[int]
     ) -> None:
         """Ask whether a column is `meaning`, with `uses` as the answers, and record its use. `rows` are affected."""
         label = self._cells.label(place)

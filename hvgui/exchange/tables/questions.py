@@ -12,12 +12,12 @@ from msgspec.structs import replace
 
 from hvgui.cluster.values.names import list_names, unique_name
 from hvgui.cluster.values.units import parse_bytes
-from hvgui.exchange.tables.table import ListedVm, TableError, TableQuestion, Verdict
+from hvgui.exchange.tables.table import ListedVm, TableError, TableQuestion, VerdictName
 
 Answers = Mapping[str, str]
 """The answer to each question, by its subject."""
-N_MINUS_1: tuple[Verdict, ...] = ("n_minus_1",)
-STORAGE: tuple[Verdict, ...] = ("enough_storage",)
+N_MINUS_1: tuple[VerdictName, ...] = ("n_minus_1",)
+STORAGE: tuple[VerdictName, ...] = ("enough_storage",)
 BOTH = (*N_MINUS_1, *STORAGE)
 MISSING_MEMORY = "missing memory"
 """The subject of the question about VMs whose memory no column gives."""
@@ -65,7 +65,7 @@ class TableQuestions:
         sentence: str,
         options: Sequence[str],
         assumed: str,
-        decides: tuple[Verdict, ...] = (),
+        decides: tuple[VerdictName, ...] = (),
         *,
         vms: Iterable[str] = (),
     ) -> TableQuestion:

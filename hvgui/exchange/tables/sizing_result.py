@@ -15,7 +15,7 @@ from hvgui.cluster.results.verdict import StatedVerdict, VerdictValue
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.tables.sizing_plan import PlannedNode, PlannedPool
-from hvgui.exchange.tables.table import ListedVm, TableQuestion, Verdict
+from hvgui.exchange.tables.table import ListedVm, TableQuestion, VerdictName
 from hvgui.requests.verdicts.assessment import with_statements
 from hvgui.requests.verdicts.failure_text import CANNOT_SUSTAIN_TITLE, UNKNOWN_TITLE
 from hvgui.requests.verdicts.node_statements import memory_overload
@@ -76,7 +76,7 @@ class Sizing(msgspec.Struct, frozen=True):
     processor_load: ProcessorLoad | None = None
     """None: the table has no measured loads, or there is only one node."""
 
-    def question_on(self, verdict: Verdict) -> TableQuestion | None:
+    def question_on(self, verdict: VerdictName) -> TableQuestion | None:
         """Return the first question that keeps a verdict from being "yes"."""
         return next((question for question in self.questions if verdict in question.decides), None)
 

@@ -32,7 +32,7 @@ TABLE_LIMITS = (
     f"A table can list up to {MAX_VMS:,} VMs in {MAX_ROWS:,} rows, and a cluster has up to 8,000 VMs. Export only the "
     "VMs of one cluster."
 )
-Verdict = Literal["n_minus_1", "enough_storage"]
+VerdictName = Literal["n_minus_1", "enough_storage"]
 """The two answers of a sizing."""
 Rows = Iterable[Sequence[object]]
 _SAMPLE_ROWS = 300
@@ -521,7 +521,7 @@ class TableQuestion(msgspec.Struct, frozen=True):
     answer: str
     """What was answered or assumed. Empty: nothing can be assumed."""
     is_answered: bool = False
-    decides: tuple[Verdict, ...] = ()
+    decides: tuple[VerdictName, ...] = ()
     """The verdicts that can't be "yes" while it is open, because another answer makes the VMs larger or more."""
     vms: tuple[str, ...] = ()
     """Names of the VMs that it is about. Empty: all."""

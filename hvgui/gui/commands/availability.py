@@ -1,6 +1,6 @@
 """Finds out whether commands are available for the selection, and why not.
 
-`verdict` answers for one command, however long that takes. The window uses `AvailabilityChecker` instead: with
+`availability_of` answers for one command, however long that takes. The window uses `AvailabilityChecker` instead: with
 thousands of selected objects, it checks a few immediately and the rest in later turns of the event loop. Until then a
 command keeps its previous state or stays enabled. When it is run, it reports every object that it couldn't act on.
 """
@@ -42,7 +42,7 @@ class AvailabilityChecker(QObject):
     def __init__(self, context: CommandContext, parent: QObject) -> None:
         super().__init__(parent)
         self._context = context
-        self._verdicts: dict[str, Availability] = {}
+        self._answers: dict[str, Availability] = {}
         self._checks: dict[str, AvailabilityCheck] = {}
         self._vms: frozenset[VmId] = frozenset()
         self._refs: tuple[Ref, ...] = ()
@@ -56,7 +56,7 @@ class AvailabilityChecker(QObject):
 
     def renew(self) -> None:
         """Check all commands again after the selection or the cluster has changed."""
-        self._verdicts.clear()
+        self._answers.clear()
         if self._is_stale:
             self._refs = self._context.refs
             self._cluster = self._current_cluster()
@@ -78,20 +78,20 @@ class AvailabilityChecker(QObject):
     def _current_cluster(self) -> Cluster | None:
         return self._context.cluster if self._context.has_lab else None
 
-    def verdict(self, command: Command) -> Availability:
+    def availability(self, command: Command) -> Availability:
         """Return whether the command is available, as of the last `renew`."""
         if self._is_stale:
             self.renew()
-        if command.id not in self._verdicts:
-            self._verdicts[command.id] = first_verdict(command, self._context) or self._check_first(command)
-        return self._verdicts[command.id]
+        if command.id not in self._answers:
+            self._answers[command.id] = known_availability(command, self._context) or self._check_first(command)
+        return self._answers[command.id]
 
     def check_ahead(self, commands: Iterable[Command]) -> None:
         """Begin the checks of a large selection, so that a menu that opens later finds their answers."""
         if len(self._refs) > FEW:
             for command in commands:
                 if command.choices is None:
-                    self.verdict(command)
+                    self.availability(command)
 
     def _check_first(self, command: Command) -> Availability:
         at_once = _CHECKED_AT_ONCE
@@ -102,7 +102,7 @@ class AvailabilityChecker(QObject):
         check.ask(self._context.cluster, FEW if len(self._refs) <= FEW else at_once)
         if not check.is_certain and not self._slices.is_busy:
             self._slices.begin(self._check_remaining(), at_once=False)
-        return check.verdict or Availability(True)
+        return check.answer or Availability(True)
 
     def _check_remaining(self) -> Iterator[None]:
         """Check one object per step, for each command in turn, until all answers are reliable."""
@@ -115,14 +115,14 @@ class AvailabilityChecker(QObject):
                 while check.rounds == rounds and not (check.is_certain or self._is_stale):
                     check.ask(self._context.cluster, 1)
                     yield
-                self._store_verdict(command, check)
+                self._store_answer(command, check)
             self._slices.set_delay(_DELAY_MS)
 
-    def _store_verdict(self, command: str, check: AvailabilityCheck) -> None:
-        verdict = check.verdict
-        before = self._verdicts.get(command)
-        if before is not None and verdict is not None and verdict != before:
-            self._verdicts[command] = verdict
+    def _store_answer(self, command: str, check: AvailabilityCheck) -> None:
+        answer = check.answer
+        before = self._answers.get(command)
+        if before is not None and answer is not None and answer != before:
+            self._answers[command] = answer
             self.changed.emit()
 
 
@@ -146,21 +146,21 @@ _SELECT_FIRST = {
 _MAX_PRIORITY_REFS = 500
 
 
-def verdict(command: Command, context: CommandContext) -> Availability:
+def availability_of(command: Command, context: CommandContext) -> Availability:
     """Return whether the command is available, with the reason as a sentence if not.
 
     This can take long; the window uses `AvailabilityChecker`, which works in slices.
     """
-    known = first_verdict(command, context)
+    known = known_availability(command, context)
     if known is not None:
         return known
     check = availability_check_of(command, context)
-    while check.verdict is None:
+    while check.answer is None:
         check.ask(context.cluster, 1)
-    return check.verdict
+    return check.answer
 
 
-def first_verdict(command: Command, context: CommandContext) -> Availability | None:
+def known_availability(command: Command, context: CommandContext) -> Availability | None:
     """Return the availability if it doesn't depend on the selected objects, otherwise None."""
     command = command.as_offered(context)
     if reason := _reason_apart_from_objects(command, context):
@@ -241,7 +241,7 @@ class AvailabilityCheck:
         self._current_objections: Iterator[str] | None = None
         self._first_reason = ""
         self._needs_another_round = False
-        self.verdict: Availability | None = None
+        self.answer: Availability | None = None
         """The last reliable answer, or None."""
         self.rounds = 0
         """Number of reliable answers so far."""
@@ -257,7 +257,7 @@ class AvailabilityCheck:
         Changed objects are checked first, then the object that allowed the command last time. A running round is
         completed first; otherwise constant changes would prevent it from ever ending.
         """
-        if self.verdict == Availability(True):
+        if self.answer == Availability(True):
             self._priority_refs = []
         else:
             self._priority_refs = [*self._priority_refs, *changed][-_MAX_PRIORITY_REFS:]
@@ -299,7 +299,7 @@ class AvailabilityCheck:
             self._end_round(Availability(False, self._reason()))
 
     def _end_round(self, availability: Availability) -> None:
-        self.verdict = availability
+        self.answer = availability
         self._current_objections = None
         self._remaining = len(self._refs) if self._needs_another_round else 0
         self._needs_another_round = False

@@ -53,7 +53,7 @@ class CalmStatus(QObject):
         view.refreshed.connect(self._on_refresh)
 
     def of(self, ref: Ref) -> Status | None:
-        """Return the status of an object, or None if the line should show the cluster's verdicts instead."""
+        """Return the status of an object, or None if the line should show the cluster's status items instead."""
         view = self._view
         if ref.kind is Kind.VM:
             return self._of_vm(view.cluster.vms[ref.vm])

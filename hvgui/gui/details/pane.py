@@ -53,8 +53,8 @@ if TYPE_CHECKING:
     from hvgui.gui.features.history.incidents.page import WhatHappenedPage
     from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
     from hvgui.gui.features.network.map_tab import NetworkMapTab
+    from hvgui.gui.features.overview.status_items import StatusItem
     from hvgui.gui.features.overview.tab import OverviewTab
-    from hvgui.gui.features.overview.verdicts import ClusterVerdict
     from hvgui.gui.features.storage.pool.tab import PoolTab
     from hvgui.gui.features.storage.volume.tab import VolumeTab
     from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
@@ -214,17 +214,17 @@ class DetailsPane(QWidget):
         self._context.window.show_tab(Ref(Kind.CLUSTER), self.health.objectName())
         self.health.page.select(key)
 
-    def follow_verdict(self, verdict: ClusterVerdict) -> None:
-        """Open the place that explains a verdict on the cluster."""
-        if verdict.finding:
-            self.show_finding(verdict.finding)
-        elif verdict.tab == "what if":
+    def follow_item(self, item: StatusItem) -> None:
+        """Open the place that explains an item of the cluster's status line."""
+        if item.finding:
+            self.show_finding(item.finding)
+        elif item.tab == "what if":
             self.command_wanted.emit("cluster.what-if")
-        elif verdict.tab == "quorum":
+        elif item.tab == "quorum":
             self._context.window.show_tab(Ref(Kind.CLUSTER), self.health.objectName())
             self.health.page.show_part(HealthPart.VOTES)
         else:
-            self._context.window.show_tab(verdict.ref, verdict.tab)
+            self._context.window.show_tab(item.ref, item.tab)
 
     def put_below_tabs(self, line: StatusLine) -> None:
         """Show the status line between the titles of the tabs and whichever tab is open."""

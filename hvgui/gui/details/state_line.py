@@ -225,7 +225,7 @@ def _switch(cluster_view: ClusterView, ref: Ref) -> StateLine:
 
 
 def _volume(cluster_view: ClusterView, ref: Ref) -> StateLine:
-    """Name the state only if it's trouble. A green state would contradict the verdict on a volume that is full."""
+    """Name the state only if it's trouble. A green state would contradict the answer on a volume that is full."""
     cluster = cluster_view.cluster
     volume = cluster.volumes[VolumeId(ref.number)]
     san = cluster.sans[cluster.luns[volume.lun].san].name

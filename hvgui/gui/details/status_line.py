@@ -17,7 +17,7 @@ from hvgui.gui.details.calm_status import CalmStatus
 from hvgui.gui.details.current_status import status_of, with_offered_actions
 from hvgui.gui.details.status import NOTHING_TO_SAY, SKIP, Status, StatusAction
 from hvgui.gui.details.status_details import StatusDetails, enable_action
-from hvgui.gui.features.overview.top_line import VerdictLine
+from hvgui.gui.features.overview.top_line import StatusItemRow
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.following import trouble_text
@@ -61,7 +61,7 @@ class StatusLine(QFrame):
         self._cluster_view = cluster_view
         self._ref = Ref(Kind.CLUSTER)
         self.status: Status | None = None
-        """None while the cluster's verdicts are shown."""
+        """None while the cluster's status items are shown."""
         self._ended: Task | None = None
         self._second = -1
         """The simulated second for which the countdown was last shown."""
@@ -83,7 +83,7 @@ class StatusLine(QFrame):
         self.calm.changed.connect(self._refresh)
 
     def _lay_out(self) -> None:
-        self.verdicts = VerdictLine(self._cluster_view, self)
+        self.item_row = StatusItemRow(self._cluster_view, self)
         self._icon = ToneIcon(self, pixels=16)
         self._sentence = ElidedLabel(self, role="", name="status sentence")
         self._bar = ShareBar(self)
@@ -99,7 +99,7 @@ class StatusLine(QFrame):
         parts = (self._icon, (self._sentence, 1), self._bar, self._aside, Gap(4), self._links, self.more, self._close)
         self._content.setLayout(hbox(*parts, margins=(6, 0, 8, 0), spacing=_GAP))
         self._content.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
-        self.setLayout(hbox((self.verdicts, 1), (self._content, 1), margins=(3, 1, 3, 1), spacing=0))
+        self.setLayout(hbox((self.item_row, 1), (self._content, 1), margins=(3, 1, 3, 1), spacing=0))
         self._fit_height()
 
     @property
@@ -138,7 +138,7 @@ class StatusLine(QFrame):
 
     def first_button(self) -> QAbstractButton | None:
         """Return the button at which the keyboard enters the line."""
-        buttons = (*self.verdicts.buttons, *self.buttons, self.account_link, self.more)
+        buttons = (*self.item_row.buttons, *self.buttons, self.account_link, self.more)
         return next((button for button in buttons if button.isVisible() and button.isEnabled()), None)
 
     def show_ref(self, ref: Ref) -> None:
@@ -169,7 +169,7 @@ class StatusLine(QFrame):
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme, or with another size of text."""
-        self.verdicts.redraw()
+        self.item_row.redraw()
         self._fit_height()
         self._fit_buttons()
 
@@ -227,7 +227,7 @@ class StatusLine(QFrame):
         if self.isHidden() and self.details is not None:
             self.details.hide()
         self._content.setVisible(status is not None)
-        self.verdicts.setVisible(status is None)
+        self.item_row.setVisible(status is None)
         if status is None:
             set_tone(self, None)
             self._sentence.show_message("")

@@ -1,4 +1,4 @@
-"""The verdict on a volume or LUN in the status line, with the way to fix it."""
+"""The answer on a volume or LUN in the status line, with the way to fix it."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace, rating_of_share
 from hvgui.cluster.values.ids import LunId
 from hvgui.gui.details.status import FIX, SHOW_FINDING, Status, StatusAction, calm
-from hvgui.gui.features.storage.volume.verdict import volume_verdict
+from hvgui.gui.features.storage.volume.answer import volume_answer
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.space.reach import StorageReach, lun_reach, volume_reach
@@ -40,13 +40,13 @@ class VolumeStatus:
             reach = volume_reach(cluster, volume, {})
         space = self._space_of(place)
         self._recheck_health_on_change(space, reach)
-        verdict = volume_verdict(cluster, health.report, volume, lun, space, reach)
-        if health.error and not verdict.rating.is_trouble:
+        answer = volume_answer(cluster, health.report, volume, lun, space, reach)
+        if health.error and not answer.rating.is_trouble:
             return calm(health.error, tone=Rating.UNKNOWN)
-        if verdict.finding is None:
-            return calm(verdict.sentence, tone=verdict.rating)
-        details = " ".join(verdict.finding.details)
-        return calm(verdict.sentence, details, verdict.rating, (self._remedy(verdict.finding, ref),))
+        if answer.finding is None:
+            return calm(answer.sentence, tone=answer.rating)
+        details = " ".join(answer.finding.details)
+        return calm(answer.sentence, details, answer.rating, (self._remedy(answer.finding, ref),))
 
     def _space_of(self, place: StoragePlace) -> SpacePicture:
         if place != self._ledger.place:

@@ -335,15 +335,15 @@ class JobDialog(GraphDialog, Generic[J]):
                 self.refusal.offer_other_cure(offer.label if offer else "")
             checks = (detail for detail in (self._what_was_checked, self._not_checked) if detail.lines)
             brief = replace(brief, details=(*checks, *brief.details))
-        self.verdict.show_running(is_running=self.job.phase.is_active)
+        self.banner.show_running(is_running=self.job.phase.is_active)
         offer = self._offer_to_extend() or offer
         if brief != self.answer.brief:
             self.answer.show_brief(brief)
         self.guess.show_range(self.job.time_range or self.job.drawn_range)
         if offer is None:
-            self.verdict.withdraw_remedy()
+            self.banner.withdraw_remedy()
         else:
-            self.verdict.offer_remedy(offer.label, offer.apply)
+            self.banner.offer_remedy(offer.label, offer.apply)
 
     def _offer_for(self, brief: Brief) -> Offer | None:
         fix = self.remedy_for(brief)

@@ -1,4 +1,4 @@
-"""Keeps the health report of the open lab up to date for the Health tab, its badge and the overview's verdicts.
+"""Keeps the health report of the open lab up to date for the Health tab, its badge and the status line.
 
 A first look follows each change. The complete check simulates failures in another process, so it only runs while the
 Health tab is shown, after a command or when a first look has found something else. Time alone doesn't start it.

@@ -43,7 +43,7 @@ class JobForecast(QObject):
 
     @property
     def is_current(self) -> bool:
-        """Whether `preview` answers the latest question. A verdict must never be based on an outdated preview."""
+        """Whether `preview` answers the latest question. An answer must never be based on an outdated preview."""
         return self.preview is not None and self._is_current
 
     @property

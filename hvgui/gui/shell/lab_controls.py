@@ -339,7 +339,7 @@ class LabControls(QObject):
         self.context.refs = refs
         try:
             self.registry.checker.renew()
-            availability = self.registry.checker.verdict(command)
+            availability = self.registry.checker.availability(command)
             if availability.enabled:
                 self.registry.give(command, page)
             else:

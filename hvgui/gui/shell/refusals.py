@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
-from hvgui.gui.commands.availability import first_verdict
+from hvgui.gui.commands.availability import known_availability
 from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.model.objects import existing_refs
 from hvgui.requests.core.request import Request
@@ -78,7 +78,7 @@ def _obstacle_to(command: Command, context: CommandContext) -> object:
     command = command.as_offered(context)
     if existing_refs(context.cluster, context.refs) != context.refs:
         return None
-    availability = first_verdict(command, context)
+    availability = known_availability(command, context)
     if availability is not None:
         return availability
     ref = chosen(command, context)[0]

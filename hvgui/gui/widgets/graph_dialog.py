@@ -88,7 +88,7 @@ class GraphDialog(SecondaryWindow):
         self._answer_column = vbox(self.answer, margins=(20, 12, 20, 6))
         self._right_side.setLayout(self._answer_column)
         self.answer.keep_steady()
-        self.verdict = self.answer.banner
+        self.banner = self.answer.banner
 
     def lay_out(self, buttons: BottomRow, header: QWidget | None = None) -> None:
         """Put both sides above a row of buttons. `header` stands above the form, and doesn't scroll with it."""
@@ -131,7 +131,7 @@ class GraphDialog(SecondaryWindow):
         self.answer.hide()
         self._answer_column.removeWidget(self.answer)
         self.answer = answer
-        self.verdict = answer.banner
+        self.banner = answer.banner
         self._answer_column.addWidget(answer)
         answer.keep_steady()
         answer.show()

@@ -245,7 +245,7 @@ class MessageBanner(QFrame):
                 yield whole._replace(role=_STRONG)
                 yield whole._replace(role=_PLAIN)
         if self._is_bad_news:
-            # This comes last, because a verdict may end with what is wrong.
+            # This comes last, because an answer may end with what is wrong.
             yield from _divided(whole, _BEFORE_SENTENCE)
 
     def _lowest_arrangement(self, width: int) -> _Arrangement:

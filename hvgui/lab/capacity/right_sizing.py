@@ -142,8 +142,8 @@ def _sentences(sizing: RightSizing, *, can_tell_idle: bool) -> Iterator[str]:
         yield "It isn't known whether VMs are oversized, because none has a week of performance history."
     elif not sizing.vms:
         # A recording has no network traffic of VMs, without which none counts as idle.
-        verdict = "oversized or idle" if can_tell_idle else "oversized"
-        yield f"No VM with a week of performance history is {verdict}."
+        adjectives = "oversized or idle" if can_tell_idle else "oversized"
+        yield f"No VM with a week of performance history is {adjectives}."
     if large:
         restarts = sum(vm.needs_restart for vm in large)
         verb = "need" if restarts > 1 else "needs"

@@ -81,7 +81,7 @@ def compare_last_night(world: World, pause: Pause = lambda: None) -> NightCompar
     predicted_seconds = None if refusal else forecast_seconds
     details = (Detail(RESTS_ON, tuple(_basis(before.cluster, night))), Detail("Resyncs", tuple(_resyncs(night))))
     brief = Brief(
-        _verdict_sentence(night, real_seconds, predicted_seconds),
+        _comparison_sentence(night, real_seconds, predicted_seconds),
         _rating(night, nodes, real_seconds, predicted_seconds),
         tuple(_remarks(cluster, night, nodes, refusal)),
         tuple(detail for detail in details if detail.lines),
@@ -150,7 +150,7 @@ def _known_sums(nodes: Sequence[ComparedNode], steps: Sequence[NightStep] = tupl
     return sum(real or 0.0 for real, _ in known), sum(forecast or 0.0 for _, forecast in known)
 
 
-def _verdict_sentence(night: PastNight, real_seconds: float, predicted_seconds: float | None) -> str:
+def _comparison_sentence(night: PastNight, real_seconds: float, predicted_seconds: float | None) -> str:
     lead = night.name if night.is_complete else f"The logs have only part of {night.name}. That part"
     prediction = (
         "can't rehearse it in this lab"

@@ -91,7 +91,7 @@ class HelpfulPrecaution(msgspec.Struct, frozen=True):
     price: str
 
 
-class ReplayVerdict(enum.Enum):
+class ReplayOutcome(enum.Enum):
     """The result of asking what would have helped. Only `HELPED` comes with precautions."""
 
     HELPED = enum.auto()
@@ -108,7 +108,7 @@ class ReplayVerdict(enum.Enum):
 class ReplayAdvice(msgspec.Struct, frozen=True):
     """What would have helped, or why that isn't said."""
 
-    verdict: ReplayVerdict
+    outcome: ReplayOutcome
     sentence: str = ""
     helpful: tuple[HelpfulPrecaution, ...] = ()
     """The best one first."""

@@ -17,8 +17,8 @@ from hvgui.lab.replay.advice import (
     ReplayAdvice,
     ReplayLab,
     ReplayLabOrder,
+    ReplayOutcome,
     ReplayQuestion,
-    ReplayVerdict,
 )
 from hvgui.lab.replay.downtimes import Downtimes, downtimes_of
 from hvgui.lab.replay.faithfulness import are_close, difference_in_course, difference_in_time
@@ -28,21 +28,21 @@ from hvgui.lab.replay.trials import best_precautions
 _REPLAY_SHARE = 0.25
 """The share of the progress bar that passes before any precaution is tried."""
 _NO_PROMISE = "So hvgui can't say what would have helped."
-_IN_PROGRESS = ReplayAdvice(ReplayVerdict.IN_PROGRESS, "This appears once the cluster has finished its recovery.")
-_NO_INTERRUPTION = ReplayAdvice(ReplayVerdict.NO_INTERRUPTION, "Nothing was needed: no VM was interrupted.")
+_IN_PROGRESS = ReplayAdvice(ReplayOutcome.IN_PROGRESS, "This appears once the cluster has finished its recovery.")
+_NO_INTERRUPTION = ReplayAdvice(ReplayOutcome.NO_INTERRUPTION, "Nothing was needed: no VM was interrupted.")
 _NOT_COMPARABLE = ReplayAdvice(
-    ReplayVerdict.NOT_COMPARABLE,
+    ReplayOutcome.NOT_COMPARABLE,
     f"A replay can't be checked because the downtime of some VMs isn't known. {_NO_PROMISE}",
 )
 _ONLY_NETWORK_LOST = ReplayAdvice(
-    ReplayVerdict.NOT_COMPARABLE, "No VM has stopped, and hvgui tries no changes against a lost network."
+    ReplayOutcome.NOT_COMPARABLE, "No VM has stopped, and hvgui tries no changes against a lost network."
 )
 _CAUSE_MATTERS = ReplayAdvice(
-    ReplayVerdict.CAUSE_MATTERS,
+    ReplayOutcome.CAUSE_MATTERS,
     f"It isn't known whether the node failed or was only cut off, and the results depend on that. {_NO_PROMISE}",
 )
 _NOTHING_HELPS = ReplayAdvice(
-    ReplayVerdict.NOTHING_HELPS,
+    ReplayOutcome.NOTHING_HELPS,
     "None of the changes that hvgui tries: the wait for an isolated node, priority, anti-affinity, a witness "
     "or more memory.",
 )
@@ -55,7 +55,7 @@ def what_would_have_helped(source: ReplaySource, on_progress: Progress, question
     try:
         scripts = source.scripts(question, partial(on_progress, 0.0))
     except NoReplayError as error:
-        return ReplayAdvice(ReplayVerdict.IMPOSSIBLE, str(error))
+        return ReplayAdvice(ReplayOutcome.IMPOSSIBLE, str(error))
     account = question.account
     real = downtimes_of([account])
     if real.unknown or not account.has_all_vms:
@@ -102,7 +102,7 @@ def _advice(
     """Return the precautions that help whichever of the scripts that fit has the true cause, or why there are none."""
     chosen, difference = _best_fit(real, scripts, runs)
     if difference:
-        return ReplayAdvice(ReplayVerdict.DIFFERS, f"The replay differs from what happened. {difference} {_NO_PROMISE}")
+        return ReplayAdvice(ReplayOutcome.DIFFERS, f"The replay differs from what happened. {difference} {_NO_PROMISE}")
     if not real.interrupted:
         return _NO_INTERRUPTION
     # Times alone are too rough to rule out a cause.
@@ -118,7 +118,7 @@ def _advice(
         return _NOTHING_HELPS
     if not agreed:
         return _CAUSE_MATTERS
-    return ReplayAdvice(ReplayVerdict.HELPED, _about_cause(scripts[chosen], len(possible)), agreed)
+    return ReplayAdvice(ReplayOutcome.HELPED, _about_cause(scripts[chosen], len(possible)), agreed)
 
 
 def _best_fit(real: Downtimes, scripts: Sequence[ReplayScript], runs: Sequence[ReplayRun]) -> tuple[int, str]:

@@ -79,7 +79,7 @@ class ConnectionReport(msgspec.Struct, frozen=True):
 
     @property
     def rating(self) -> Rating:
-        """Return the color of the verdict."""
+        """Return the color of the sentence."""
         if not self.can_follow:
             return Rating.BAD
         if self.failed:
@@ -88,7 +88,7 @@ class ConnectionReport(msgspec.Struct, frozen=True):
 
     @property
     def sentence(self) -> str:
-        """Return the verdict."""
+        """Return the result as a sentence."""
         cluster = self.cluster
         if self.is_simulated:
             cluster += " (simulated)"

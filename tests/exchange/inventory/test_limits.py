@@ -18,7 +18,7 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.gui.features.overview.verdicts import assess
+from hvgui.gui.features.overview.status_items import assess
 from hvgui.gui.model.labels.vms import vm_state
 from hvgui.lab.health.check import validate
 from hvgui.lab.validation.running import ValidationPlan

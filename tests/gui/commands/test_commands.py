@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.opens import Calls, Opens, import_named
 from hvgui.gui.commands.planning import Planning, requests_for
 from hvgui.gui.model.bridge import Bridge
@@ -156,15 +156,15 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
 def test_a_disabled_command_says_why(window: MainWindow, office_bridge: Bridge) -> None:
     running, off = _of_state(office_bridge, VmState.RUNNING), _of_state(office_bridge, VmState.OFF)
     _choose(window, running)
-    said = verdict(BY_ID["vm.start"], window.context)
+    said = availability_of(BY_ID["vm.start"], window.context)
     assert not said.enabled
     assert office_bridge.cluster.vms[running.vm].name in said.reason
     assert "is running" in said.reason
     _choose(window, off)
-    assert verdict(BY_ID["vm.start"], window.context).enabled
-    assert "off" in verdict(BY_ID["vm.live-migrate-ask"], window.context).reason
+    assert availability_of(BY_ID["vm.start"], window.context).enabled
+    assert "off" in availability_of(BY_ID["vm.live-migrate-ask"], window.context).reason
     _choose(window)
-    assert verdict(BY_ID["vm.start"], window.context).reason == "Select a virtual machine first."
+    assert availability_of(BY_ID["vm.start"], window.context).reason == "Select a virtual machine first."
     window.registry.refresh()
     assert "Select a virtual machine first." in window.registry.actions["vm.start"].toolTip()
 
@@ -234,12 +234,12 @@ def test_cancel_acts_on_the_task_of_a_vm_and_on_a_task(
     office_bridge.tick()
     for ref in (vm_ref(vm.id), Ref(Kind.TASK, task.id)):
         _choose(window, ref)
-        assert verdict(BY_ID["task.cancel"], window.context).enabled
+        assert availability_of(BY_ID["task.cancel"], window.context).enabled
         window.registry.give(BY_ID["task.cancel"])
     assert len(mock_session.submitted) == 2
     mock_session.put(msgspec.structs.replace(task, phase=Phase.BLACKOUT))
     office_bridge.tick()
-    assert "Can't cancel" in verdict(BY_ID["task.cancel"], window.context).reason
+    assert "Can't cancel" in availability_of(BY_ID["task.cancel"], window.context).reason
 
 
 def test_every_dialog_that_a_command_names_exists() -> None:
@@ -252,11 +252,11 @@ def test_every_dialog_that_a_command_names_exists() -> None:
 
 
 def test_powershell_of_completed_commands_is_kept(window: MainWindow, office_bridge: Bridge) -> None:
-    assert not verdict(BY_ID["edit.copy-powershell"], window.context).enabled
+    assert not availability_of(BY_ID["edit.copy-powershell"], window.context).enabled
     _choose(window, _of_state(office_bridge, VmState.RUNNING))
     window.registry.give(BY_ID["vm.save"])
     office_bridge.tick()
-    assert verdict(BY_ID["edit.copy-powershell"], window.context).enabled
+    assert availability_of(BY_ID["edit.copy-powershell"], window.context).enabled
     window.registry.give(BY_ID["edit.copy-powershell"])
     assert QApplication.clipboard().text().endswith(".RequestStateChange(32769)")
 

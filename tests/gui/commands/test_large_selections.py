@@ -29,7 +29,7 @@ from hvgui.cluster.rules.storage.volume_space import growth_ahead
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands import availability
-from hvgui.gui.commands.availability import FEW, verdict
+from hvgui.gui.commands.availability import FEW, availability_of
 from hvgui.gui.features.migration.migrate import draft as migrate_draft
 from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
@@ -226,14 +226,14 @@ def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow
     for _ in range(3):
         window.registry.refresh()
         settle(qtbot, window)
-        assert _verdicts(window) == {one.id: verdict(one, window.context).enabled for one in COMMANDS}
+        assert _availabilities(window) == {one.id: availability_of(one, window.context).enabled for one in COMMANDS}
         changed = draw.choice(chosen)
         cluster.put(replace(cluster.vms[changed.id], state=draw.choice(_AT_REST)))
         window.registry.checker.look_at({changed.id})
 
 
-def _verdicts(window: MainWindow) -> dict[str, bool]:
-    return {one.id: window.registry.checker.verdict(one).enabled for one in COMMANDS}
+def _availabilities(window: MainWindow) -> dict[str, bool]:
+    return {one.id: window.registry.checker.availability(one).enabled for one in COMMANDS}
 
 
 @pytest.mark.thorough

@@ -143,7 +143,7 @@ def test_escape_discards_a_dialog_after_any_step(paced: MainWindow, command: str
 @pytest.mark.parametrize("command", OTHER_DIALOGS)
 def test_lab_may_change_between_any_two_steps(paced: MainWindow, office_bridge: Bridge, command: str) -> None:
     paced.registry.give(BY_ID[command])
-    assert is_assembling(), paced.registry.checker.verdict(BY_ID[command]).reason
+    assert is_assembling(), paced.registry.checker.availability(BY_ID[command]).reason
     while is_assembling():
         assert not _shown(paced)
         office_bridge.world_replaced.emit(office_bridge.session.opening())

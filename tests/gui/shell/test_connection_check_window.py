@@ -41,7 +41,7 @@ def test_failure_is_explained_saved_and_gone_after_its_remedy(
     cluster.wmi.failures.clear()
     window.again_button.click()
     qtbot.waitUntil(window.save_button.isEnabled)
-    assert window.verdict.words.text().endswith("checks of PRACTICE passed.")
+    assert window.banner.words.text().endswith("checks of PRACTICE passed.")
     window.close()
 
 
@@ -52,14 +52,14 @@ def test_practice_cluster_is_checked_without_powershell(qtbot, monkeypatch: pyte
     page.check_practice.click()
     window = page.findChild(ConnectionCheckWindow)
     qtbot.waitUntil(window.save_button.isEnabled)
-    assert window.verdict.words.text().endswith("checks of PRACTICE (simulated) passed.")
+    assert window.banner.words.text().endswith("checks of PRACTICE (simulated) passed.")
     with_logs = [check.node for check in window.report.checks if check.name == "Events of incidents"]
     assert with_logs == ["HV01", "HV02", "HV03", "HV04"]
     for row, tone, words in ((1, "warning", "hvgui can follow"), (2, "bad", "hvgui can't follow")):
         window.variant.setCurrentIndex(row)
         qtbot.waitUntil(window.save_button.isEnabled)
-        assert window.verdict.property("tone") == tone
-        assert window.verdict.words.text().startswith(words)
+        assert window.banner.property("tone") == tone
+        assert window.banner.words.text().startswith(words)
     window.close()
 
 
@@ -74,7 +74,7 @@ def test_cancel_ends_the_script(qtbot) -> None:
         return cluster.check(on_progress=wait_forever)
 
     window = ConnectionCheckWindow(None, check)
-    qtbot.waitUntil(lambda: window.verdict.words.text() == "Waiting for PRACTICE...")
+    qtbot.waitUntil(lambda: window.banner.words.text() == "Waiting for PRACTICE...")
     assert cluster.is_running
     window.buttons.cancel.click()
     assert not cluster.is_running

@@ -26,7 +26,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.network.switches import every_switch
 from hvgui.gui.cards.painted_chart import PaintedChart
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.model import objects
 from hvgui.gui.model.live_query import LiveQuery
@@ -89,7 +89,7 @@ def subject_for(app: Application, command: Command, preferred: Sequence[Ref] = (
     if command.id in _FOLLOW_THE_SELECTED_VM:
         refs[:0] = [ref for ref in preferred if ref.kind is Kind.VM]
     for ref in refs:
-        if objects.exists(context.cluster, ref) and verdict(command, context.about((ref,))).enabled:
+        if objects.exists(context.cluster, ref) and availability_of(command, context.about((ref,))).enabled:
             return ref
     return None
 
@@ -112,7 +112,7 @@ def dialogs_of(
         if command.id.startswith(_LEAVE_THE_LAB) or acts_at_once:
             continue
         refs = selection or (subject_for(app, command, preferred),)
-        if None in refs or not verdict(command, context.about(refs)).enabled:
+        if None in refs or not availability_of(command, context.about(refs)).enabled:
             continue
         pages = [page.id for page in command.pages if with_pages and not page.why_missing(context.cluster)]
         if pages and command.id in _WITH_A_DIALOG_BESIDE_PAGES:

@@ -25,7 +25,7 @@ from shiboken6 import isValid
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.opens import is_assembling
 from hvgui.gui.commands.planning import requests_for
@@ -216,7 +216,7 @@ class Tour:
         context = self.app.window.context
         subjects = [ref for ref in refs if ref.kind in command.on] if command.on else [Ref(Kind.CLUSTER)]
         subjects = [ref for ref in subjects if objects.exists(self.cluster, ref)]
-        allowing = [ref for ref in subjects if verdict(command, context.about((ref,))).enabled]
+        allowing = [ref for ref in subjects if availability_of(command, context.about((ref,))).enabled]
         self.counts["checks"] += len(subjects)
         if not allowing:
             return
@@ -328,7 +328,9 @@ class Tour:
         """Open a dialog for a VM that allows it, preferably one that runs."""
         context = self.app.window.context
         vms = [
-            vm for vm in self.cluster.vms.values() if verdict(BY_ID[command], context.about((vm_ref(vm.id),))).enabled
+            vm
+            for vm in self.cluster.vms.values()
+            if availability_of(BY_ID[command], context.about((vm_ref(vm.id),))).enabled
         ]
         if not vms:
             return None
@@ -360,7 +362,7 @@ class Tour:
 
     def _failed(self, dialog: JobDialog) -> str:
         """Something may fail in the simulation, as long as the dialog doesn't call it a success."""
-        assert dialog.verdict.property("tone") != "good", label_text(dialog, "verdict")
+        assert dialog.banner.property("tone") != "good", label_text(dialog, "verdict")
         return "failed"
 
     def _migrate(self) -> str:
@@ -420,7 +422,7 @@ class Tour:
         def is_set() -> bool:
             return self.cluster.vms[vm.id].memory.settings.maximum_bytes == wanted
 
-        self._until(lambda: is_set() or dialog.verdict.property("tone") == "bad")
+        self._until(lambda: is_set() or dialog.banner.property("tone") == "bad")
         return "done" if is_set() else self._failed(dialog)
 
     def read_again(self, inventory: Path) -> None:

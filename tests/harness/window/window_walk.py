@@ -42,7 +42,7 @@ from shiboken6 import isValid
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, nanoseconds
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.opens import finish_assemblies
 from hvgui.gui.model import objects
@@ -346,14 +346,14 @@ class Walk(Tour):
         """Select an object, or sometimes two, that allows a command. Return whether there is one."""
         context = self.app.window.context
         if command.is_global:
-            return verdict(command, context).enabled
+            return availability_of(command, context).enabled
         subjects = [ref for ref in self._existing() if ref.kind in command.on][:_MAX_SUBJECTS]
-        allowing = [ref for ref in subjects if verdict(command, context.about((ref,))).enabled]
+        allowing = [ref for ref in subjects if availability_of(command, context.about((ref,))).enabled]
         if not allowing:
             return False
         self.app.window.services.reveal(allowing[0])
         context.refs = tuple(allowing[: self._chance.choice((1, 1, 1, 2))])
-        return verdict(command, context).enabled
+        return availability_of(command, context).enabled
 
     def _use_window(self) -> str:
         return self._use_control_of(self.app.window.centralWidget())

@@ -9,7 +9,7 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Recorder
 from hvgui.lab.failures.trial import outages_in
 from hvgui.lab.messages.errors import RestoreCanceledError
-from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayQuestion, ReplayVerdict
+from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayOutcome, ReplayQuestion
 from hvgui.lab.replay.answers import what_would_have_helped, write_replay_lab
 from hvgui.lab.running.session import Session
 from hvgui.requests.failover.resiliency import SetResiliency
@@ -116,7 +116,7 @@ def test_each_change_wins_somewhere_and_the_lab_gives_what_was_promised(lab, kin
     record, nodes, gain, price = WINNERS[kind]
     trainer = lab(record()).do(100.5, *map(CrashNode, nodes), 900)
     advice = trainer.advice()
-    assert advice.verdict is ReplayVerdict.HELPED, advice.sentence
+    assert advice.outcome is ReplayOutcome.HELPED, advice.sentence
     best = advice.helpful[0]
     assert best.precaution.kind is kind
     assert gain in f"{best.precaution.title}: {best.gain}"
@@ -150,7 +150,7 @@ def test_a_setting_made_at_the_instant_of_the_failure_belongs_to_the_cluster_bef
 def test_lost_storage_is_repaired_at_its_time_and_nothing_helps(lab):
     record = cluster_with(*USUAL)
     trainer = lab(record).do(60, FailLun(record.volumes[0].lun), 200, RestoreLun(record.volumes[0].lun), 100)
-    assert trainer.advice().verdict is ReplayVerdict.NOTHING_HELPS
+    assert trainer.advice().outcome is ReplayOutcome.NOTHING_HELPS
     assert down_seconds_in(trainer.replay())["SAP"] == pytest.approx(200, abs=2)
 
 
@@ -161,7 +161,7 @@ def test_a_shorter_wait_names_the_vms_that_it_would_have_restarted(lab):
 
 def test_nothing_is_promised_while_the_cluster_is_still_at_work(lab):
     trainer = lab(cluster_with(*USUAL)).do(CrashNode(1), 60)
-    assert trainer.advice().verdict is ReplayVerdict.IN_PROGRESS
+    assert trainer.advice().outcome is ReplayOutcome.IN_PROGRESS
     assert down_seconds_in(trainer.replay())["SAP"] > 240
 
 
@@ -233,7 +233,7 @@ def test_random_failures_replay_as_they_happened(lab, seed):
     assert outages
     for outage in outages:
         advice = trainer.advice(outage)
-        assert advice.verdict in (ReplayVerdict.HELPED, ReplayVerdict.NOTHING_HELPS), advice.sentence
+        assert advice.outcome in (ReplayOutcome.HELPED, ReplayOutcome.NOTHING_HELPS), advice.sentence
 
 
 def test_a_longer_wait_says_that_the_vms_keep_running_without_a_network(lab):

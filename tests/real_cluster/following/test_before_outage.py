@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentKind
-from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayQuestion, ReplayVerdict
+from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayOutcome, ReplayQuestion
 from hvgui.lab.replay.answers import what_would_have_helped, write_replay_lab
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.definition import PRACTICE_SEED, practice_record
@@ -86,7 +86,7 @@ def test_nothing_is_promised_when_the_unknown_cause_matters(watch):
     """With the usual wait, the VMs of a cut-off node would have continued. Those of a failed one wouldn't."""
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=30)))
     watcher.do(20, PartitionNetwork(((1,),)), 50, HealNetwork(), 100)
-    assert watcher.advice(watcher.outage(IncidentCause.UNKNOWN)).verdict is ReplayVerdict.CAUSE_MATTERS
+    assert watcher.advice(watcher.outage(IncidentCause.UNKNOWN)).outcome is ReplayOutcome.CAUSE_MATTERS
     advice = watcher.advice(watcher.outage(IncidentCause.CUT_OFF))
     assert advice.helpful[0].precaution.title == "Wait 4 min for an isolated node"
 
@@ -114,7 +114,7 @@ def test_the_cluster_in_a_gap_isnt_known(watch):
     watcher.do(20, CrashNode(1), 100)
     for began_ns in (in_gap_ns, -1):
         advice = watcher.advice(replace(watcher.outage(), began_ns=began_ns))
-        assert advice.verdict is ReplayVerdict.IMPOSSIBLE
+        assert advice.outcome is ReplayOutcome.IMPOSSIBLE
         assert "it wasn't followed then" in advice.sentence
 
 
@@ -124,7 +124,7 @@ def test_lost_storage_is_replayed(watch):
     lun = record.volumes[0].lun
     watcher = watch(SimulatedCluster(record)).do(20, FailLun(lun), 120, RestoreLun(lun), 60)
     advice = watcher.advice()
-    assert advice.verdict is ReplayVerdict.NOTHING_HELPS, (advice.sentence, watcher.outage())
+    assert advice.outcome is ReplayOutcome.NOTHING_HELPS, (advice.sentence, watcher.outage())
     assert down_seconds_in(watcher.replay())["SAP"] == pytest.approx(120, abs=10)
 
 
@@ -179,4 +179,4 @@ def test_each_kind_of_failure_replays_as_it_happened(watch, seed):
     while not night.is_over:
         watcher.do(60)
     advice = watcher.advice()
-    assert advice.verdict in (ReplayVerdict.HELPED, ReplayVerdict.NOTHING_HELPS), advice.sentence
+    assert advice.outcome in (ReplayOutcome.HELPED, ReplayOutcome.NOTHING_HELPS), advice.sentence

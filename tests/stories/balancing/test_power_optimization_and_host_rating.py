@@ -184,7 +184,7 @@ def test_start_on_rates_every_node_and_starts_the_vm_there(qtbot: QtBot, furnish
     app = furnished(stars_record())
     select_object(app, vm_ref(VmId(0)))
     menu = ChoiceMenu(BY_ID["vm.start-on"], app.window.registry, app.window)
-    assert not app.window.registry.checker.verdict(menu.command).enabled, "it runs"
+    assert not app.window.registry.checker.availability(menu.command).enabled, "it runs"
     select_object(app, vm_ref(VmId(3)))
     menu.fill()
     said = {action.text().split()[0]: action for action in menu.actions() if action.text()}

@@ -189,7 +189,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
 
     admin.press_real(dialog)
     admin.send()
-    assert dialog.verdict.words.text().startswith("Sent: Live migrate SQL01")
+    assert dialog.banner.words.text().startswith("Sent: Live migrate SQL01")
     assert not dialog.buttons.real_step.isEnabled()
     followed.read(5)
     qtbot.waitUntil(lambda: dialog.job.has_measurements)
@@ -203,7 +203,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
 
     assert admin.settle().state is RealStepState.DONE
     assert len(admin.applied) == 1
-    qtbot.waitUntil(lambda: dialog.verdict.words.text().startswith("SQL01 moved to "))
+    qtbot.waitUntil(lambda: dialog.banner.words.text().startswith("SQL01 moved to "))
     assert followed.cluster.vms[vm.vm].owner == followed.node(target)
 
     followed.controls.steps_button.click()
@@ -270,10 +270,10 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     admin.press_real(dialog)
     admin.finish(RealStepKind.ADD_DISK)
     assert len(followed.cluster.vms[other.vm].disks) == count + 1
-    assert dialog.verdict.words.text().startswith("Done: Add a disk to WEB02.") and dialog.form.steps.isVisible()
+    assert dialog.banner.words.text().startswith("Done: Add a disk to WEB02.") and dialog.form.steps.isVisible()
     dialog.buttons.again.click()
     dialog.redraw()
-    assert not dialog.verdict.words.text().startswith("Done") and dialog.form.volumes.isVisible()
+    assert not dialog.banner.words.text().startswith("Done") and dialog.form.volumes.isVisible()
     admin.qtbot.waitUntil(dialog.buttons.real_step.isEnabled)  # with the next free name
     dialog.close()
 
@@ -509,7 +509,7 @@ def test_checkpoint_is_taken_from_its_job_and_other_jobs_have_no_real_step(qtbot
     assert [checkpoint.name for checkpoint in admin.followed.cluster.vms[vm.vm].snapshots] == ["Before the patch"]
     dialog.redraw()
     assert dialog.job.phase is JobPhase.DONE
-    assert dialog.verdict.words.text().startswith("Done: ")
+    assert dialog.banner.words.text().startswith("Done: ")
 
 
 @pytest.mark.thorough

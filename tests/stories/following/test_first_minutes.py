@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.features.vms import vmconnect
 from hvgui.gui.model.objects import vm_ref
 from hvgui.real_cluster.practice.practice import SimulatedCluster
@@ -51,7 +51,7 @@ def test_connect_starts_vmconnect_once_changes_are_allowed(
     window, vm = followed.window, followed.cluster.vms[followed.vm("TEST")]
     followed.panes.inventory.tree.choose(vm_ref(vm.id))
     command = window.registry.actions["vm.connect"].command
-    assert "Allow changes" in verdict(command, window.context).reason
+    assert "Allow changes" in availability_of(command, window.context).reason
     vmconnect.start_vmconnect(window.context)
     assert started == []
 
@@ -60,4 +60,4 @@ def test_connect_starts_vmconnect_once_changes_are_allowed(
     window.registry.give(command)
     assert started == [("vmconnect.exe", ["HV03", "-G", vm.guid.lower()])]
     monkeypatch.setattr(vmconnect, "find_vmconnect", lambda: None)
-    assert "Install Hyper-V Manager" in verdict(command, window.context).reason
+    assert "Install Hyper-V Manager" in availability_of(command, window.context).reason

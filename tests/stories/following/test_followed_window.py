@@ -21,7 +21,7 @@ from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
-from hvgui.gui.commands.availability import missing_feature_reason, verdict
+from hvgui.gui.commands.availability import availability_of, missing_feature_reason
 from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
@@ -247,7 +247,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
     pressed: dict[str, list[str]] = {}
     for command in COMMANDS:
         context.refs = (next((ref for kind, ref in refs.items() if kind in command.on), _CLUSTER),)
-        said = verdict(command, context)
+        said = availability_of(command, context)
         assert said.enabled or said.reason, command.id
         assert (said.reason == ONLY_IN_A_LAB) is (
             command.followed is False and not missing_feature_reason(command, context)

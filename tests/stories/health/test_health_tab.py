@@ -99,11 +99,11 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
     assert topic_of_page(story.details.health, None) == "check-health"
     vm = next(vm.id for vm in cluster_of(app).vms.values() if vm.name == "APP07")
 
-    # The overview's verdict leads to the finding.
+    # The item of the status line leads to the finding.
     story.details.open_tab("overview")
-    verdicts = story.app.window.panes.page.status_line.verdicts
-    story.until(lambda: any(verdict.finding == _ISO for verdict in verdicts.verdicts))
-    verdicts.followed.emit(next(verdict for verdict in verdicts.verdicts if verdict.finding == _ISO))
+    item_row = story.app.window.panes.page.status_line.item_row
+    story.until(lambda: any(item.finding == _ISO for item in item_row.items))
+    item_row.followed.emit(next(item for item in item_row.items if item.finding == _ISO))
     assert (story.details.tabs.currentWidget(), findings.selected) == (story.details.health, _ISO)
     # So does the VM's own page.
     select_object(app, vm_ref(vm))
@@ -142,7 +142,7 @@ def test_a_finding_is_tried_fixed_undone_accepted_and_reopened(qtbot: QtBot, sto
     press(qtbot, page.window())
     story.until(lambda: _ISO not in findings.rows)
     assert (story.badge(), findings.runbook.text()) == ((critical - 1, Rating.BAD), "Runbook...")
-    assert _ISO not in [verdict.finding for verdict in verdicts.verdicts]
+    assert _ISO not in [item.finding for item in item_row.items]
     press(qtbot, findings, "accepted findings")
     story.click(_ISO)
     assert findings.rows[_ISO].accessibleDescription().endswith("Accepted: <b>Until</b> the R&D setup ends")

@@ -21,7 +21,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.features.history.branch_dialogs import BranchesDialog, BranchNameDialog
 from hvgui.gui.features.history.recover_dialog import RecoverDialog
 from hvgui.gui.features.history.timeline import TimelineStrip
@@ -224,7 +224,7 @@ def test_looking_back_shows_everything_as_it_was_and_nothing_can_be_changed(stor
 
     story.window.registry.refresh()
     for command in COMMANDS:
-        said = verdict(command, story.window.context)
+        said = availability_of(command, story.window.context)
         if command.changes_lab:
             assert not said.enabled
             never = ("Needs Windows Server", "This cluster doesn't use Storage Spaces Direct")

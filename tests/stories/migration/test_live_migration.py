@@ -312,7 +312,7 @@ def test_quick_migration_of_the_same_vm_affects_clients(office: Callable[[Cluste
     assert _verdict(dialog).startswith("Clients will lose their connections")
     room.go(dialog)
     lost = _figure(dialog, "Connections")
-    assert (lost.happened, dialog.verdict.property("tone")) == ("4 lost", "warning")
+    assert (lost.happened, dialog.banner.property("tone")) == ("4 lost", "warning")
     assert dialog.page.clients.connections.text() == "4 connections lost"
     assert all(line.inside for line in figures_of(dialog.job))
     assert [station.share for station in dialog.graphs.route.stations] == [0, 0, 1]
@@ -396,7 +396,7 @@ def test_fault_during_migration_ends_with_a_message(office: Callable[[ClusterRec
             room.bridge.submit(CutLink(node=NodeId(1), network=network))
     room.until(lambda: dialog.job.phase.is_over)
     assert " failed: " in _verdict(dialog)
-    assert dialog.verdict.property("tone") == "bad"
+    assert dialog.banner.property("tone") == "bad"
 
 
 @pytest.mark.thorough
@@ -566,8 +566,8 @@ def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
     dialog = window.page
     live, quick = dialog.sides
     room.until(lambda: live.forecast is not None and quick.forecast is not None)
-    assert live.verdict.startswith("Clients won't notice; ")
-    assert quick.verdict.startswith("Clients will ")
+    assert live.answer_text.startswith("Clients won't notice; ")
+    assert quick.answer_text.startswith("Clients will ")
     assert "no connections lost" in live.figures.text()
     assert "the video stalls" in quick.figures.text()
     first, second = live.memory.drawing, quick.memory.drawing
@@ -580,7 +580,7 @@ def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
     room.until(lambda: live.source.count() == 2)
     live.source.setCurrentIndex(1)
     assert "recorded at" in live.source.currentText()
-    assert live.verdict.startswith("Clients didn't notice; ")
+    assert live.answer_text.startswith("Clients didn't notice; ")
     drawing = live.stream.drawing
     assert drawing is not None
     assert len(drawing.lines[0][0]) > 0, "the client's buffer as it was seen"
@@ -663,7 +663,7 @@ def test_refused_migration_offers_its_fix_and_then_a_forecast(office: Callable[[
     assert isinstance(dialog, MigrateDialog)
     user.until(lambda: dialog.refusal.refused is not None)
     assert dialog.refusal.veil.isVisible()
-    assert dialog.verdict.remedy_button.text().startswith("Eject")
-    dialog.verdict.remedy_button.click()
+    assert dialog.banner.remedy_button.text().startswith("Eject")
+    dialog.banner.remedy_button.click()
     user.until(lambda: dialog.buttons.main.isEnabled() and dialog.refusal.refused is None)
     assert not dialog.refusal.veil.isVisible()

@@ -60,10 +60,10 @@ def _open(app, kind=LIVE, vms=None):
 
 def _remedy_button(qtbot, dialog):
     def is_offered():
-        assert dialog.verdict.remedy_button is not None, dialog.answer.text
+        assert dialog.banner.remedy_button is not None, dialog.answer.text
 
     qtbot.waitUntil(is_offered)
-    return dialog.verdict.remedy_button
+    return dialog.banner.remedy_button
 
 
 @pytest.mark.quick_cases("Use live migration")
@@ -86,7 +86,7 @@ def test_several_vms_lead_with_whose_clients_notice_and_nothing_useless_is_offer
     dialog = _open(furnished(small_record((small_vm(0), _busy(1)))))
     qtbot.waitUntil(lambda: "No better network, transport or hour was found." in dialog.answer.outcome.text())
     assert dialog.answer.brief.sentence.startswith("Clients of VM01 will notice")
-    assert dialog.verdict.remedy_button is None
+    assert dialog.banner.remedy_button is None
 
 
 @pytest.mark.thorough

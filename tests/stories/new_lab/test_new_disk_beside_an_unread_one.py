@@ -28,14 +28,14 @@ def test_result_leads_and_the_copy_has_no_upper_limit(qtbot, furnished, tmp_path
     del inventory["vms"][-1]["HardDrives"][0]["Size"]
     app = furnished(barely_read_record(tmp_path, inventory))
     dialog = _open(qtbot, app, "vm.add-disk")
-    assert "Access is denied" in dialog.verdict.outcome.text()
+    assert "Access is denied" in dialog.banner.outcome.text()
     dialog.accept()
     app.session.set_speed(60.0)
     qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)
     dialog.redraw()
     qtbot.waitUntil(lambda: "The disk was added" in dialog.answer.text)
-    assert dialog.verdict.words.text() == "The disk was added to WEB02"
-    assert dialog.verdict.outcome.text().startswith("It isn't known whether")
+    assert dialog.banner.words.text() == "The disk was added to WEB02"
+    assert dialog.banner.outcome.text().startswith("It isn't known whether")
     assert dialog.answer.brief.rating is Rating.UNKNOWN
     dialog.reject()
     app.session.pause()

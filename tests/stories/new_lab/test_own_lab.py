@@ -36,8 +36,8 @@ def _opens_job(user: Newcomer, command: str) -> JobDialog[Any]:
 
 def _completes(user: Newcomer, dialog: JobDialog[Any]) -> None:
     """Neither the forecast nor the result has anything to warn about."""
-    user.until(lambda: dialog.buttons.main.isEnabled() and dialog.verdict.property("tone") != "muted")
-    assert dialog.verdict.property("tone") == "good", dialog.brief().text
+    user.until(lambda: dialog.buttons.main.isEnabled() and dialog.banner.property("tone") != "muted")
+    assert dialog.banner.property("tone") == "good", dialog.brief().text
     user.clicks("apply", dialog)
     user.until(lambda: dialog.job.phase is JobPhase.RUNNING or dialog.job.phase.is_over)
     user.skips_until(lambda: dialog.job.phase.is_over)

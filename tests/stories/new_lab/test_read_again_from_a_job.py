@@ -41,8 +41,8 @@ def test_answer_is_unknown_and_offers_to_read_again(qtbot, furnished, command):
     app = furnished(cluster_of(inventory).record())
     dialog = _open(qtbot, app, command)
     assert (dialog.answer.brief.rating, dialog.answer.brief.code) == (Rating.UNKNOWN, "not-read")
-    assert dialog.verdict.remedy_button.text() == "Read again..."
-    dialog.verdict.remedy_button.click()
+    assert dialog.banner.remedy_button.text() == "Read again..."
+    dialog.banner.remedy_button.click()
     visible_widget(app, ReadClusterPage).window().close()
 
 
@@ -55,9 +55,9 @@ def test_job_on_disks_that_were_not_read_is_unknown_and_cannot_be_simulated(qtbo
     run_command(app, command)
     dialog = visible_widget(app, JobDialog)
     qtbot.waitUntil(lambda: dialog.answer.brief.code == "not-simulated")
-    qtbot.waitUntil(lambda: dialog.verdict.remedy_button is not None)
+    qtbot.waitUntil(lambda: dialog.banner.remedy_button is not None)
     assert dialog.answer.brief.rating is Rating.UNKNOWN
-    assert dialog.verdict.remedy_button.text() == "Read again..."
+    assert dialog.banner.remedy_button.text() == "Read again..."
     assert dialog.job.why_not_send()
 
 
@@ -77,8 +77,8 @@ def test_one_figure_can_be_entered(qtbot, furnished):
     inventory = sound_inventory()
     del inventory["hosts"][1]["VMHost"]["MemoryCapacity"]
     dialog = _open(qtbot, furnished(cluster_of(inventory).record()), "vm.live-migrate-ask")
-    assert dialog.verdict.remedy_button.text() == "Enter it..."
-    dialog.verdict.remedy_button.click()
+    assert dialog.banner.remedy_button.text() == "Enter it..."
+    dialog.banner.remedy_button.click()
     qtbot.waitUntil(lambda: any(map(_is_correction, QApplication.topLevelWidgets())))
 
 
@@ -100,7 +100,7 @@ def test_advice_to_read_again_comes_with_that_button(qtbot, furnished):
     inventory["sharedVolumes"][0]["SharedVolumeInfo"][0]["Partition"] = {"FileSystem": "CSVFS"}
     dialog = _open(qtbot, furnished(cluster_of(inventory).record()), "vm.snapshot")
     assert "read the cluster again" in dialog.answer.brief.sentence
-    assert dialog.verdict.remedy_button.text() == "Read again..."
+    assert dialog.banner.remedy_button.text() == "Read again..."
 
 
 @pytest.mark.thorough
@@ -110,9 +110,9 @@ def test_unknown_maintenance_plan_offers_to_read_again(qtbot, furnished):
     run_command(app, "cluster.maintenance")
     dialog = visible_widget(app, JobDialog)
     qtbot.waitUntil(dialog.save_report.isEnabled)
-    qtbot.waitUntil(lambda: dialog.verdict.remedy_button is not None)
+    qtbot.waitUntil(lambda: dialog.banner.remedy_button is not None)
     assert dialog.answer.brief.rating is Rating.UNKNOWN
-    assert dialog.verdict.remedy_button.text() == "Read again..."
+    assert dialog.banner.remedy_button.text() == "Read again..."
 
 
 @pytest.mark.thorough

@@ -19,7 +19,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
@@ -189,7 +189,7 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     bridge, panes = app.bridge, app.window.panes
     assert bridge is not None
     assert panes is not None
-    assert not verdict(BY_ID["node.remove"], app.window.context).enabled
+    assert not availability_of(BY_ID["node.remove"], app.window.context).enabled
     bridge.submit(EvictNode(NEW))
     qtbot.waitUntil(lambda: not cluster().nodes[NEW].is_member)
     select_object(app, node_ref(NEW))
@@ -239,7 +239,7 @@ def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, 
     qtbot.waitUntil(lambda: NEW in cluster().nodes)
     assert not cluster().nodes[NEW].has_power
     assert [key for key in cluster().links if key[0] == NEW] == [(NEW, MIGRATION)]
-    assert verdict(BY_ID["node.power-on"], app.window.context).enabled
+    assert availability_of(BY_ID["node.power-on"], app.window.context).enabled
 
 
 @pytest.mark.thorough

@@ -278,7 +278,7 @@ def test_forecast_is_not_green_for_a_vm_whose_disks_were_not_read(qtbot, furnish
     run_command(app, "vm.add-disk")
     dialog = visible_widget(app, AddDiskDialog)
     until_verdict(qtbot, dialog, "No disks of")
-    assert dialog.verdict.property("tone") == "muted"
+    assert dialog.banner.property("tone") == "muted"
 
 
 def test_linux_has_no_drive_letters_and_names_its_disks_itself():
@@ -304,7 +304,7 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     dialog.redraw()
     assert label_text(dialog, "verdict").startswith("Volume1 would be 99")
-    assert dialog.verdict.property("tone") == "warning", "no VM pauses yet"
+    assert dialog.banner.property("tone") == "warning", "no VM pauses yet"
     assert cards_of(dialog) == [("SCSI 0", "0  System"), ("SCSI 0", "1  DVD"), ("SCSI 0", "MAIL-disk1")]
     assert chart_of(dialog).accessibleName() == "Space on Volume1", "the space is the news"
     assert_in_view(qtbot, dialog, chart_of(dialog))
@@ -313,9 +313,9 @@ def test_poor_volume_is_mended_and_the_runbook_does_what_the_lab_did(qtbot, furn
     assert chart_of(dialog).curves[0].forecast[1][-1] == pytest.approx(24 * GIB, rel=0.01)
 
     for remedy in ("Use Volume2", "Replicate it too"):
-        qtbot.waitUntil(lambda remedy=remedy: dialog.verdict.remedy_button.text() == remedy)
+        qtbot.waitUntil(lambda remedy=remedy: dialog.banner.remedy_button.text() == remedy)
         press(qtbot, dialog, "remedy")
-    qtbot.waitUntil(lambda: dialog.verdict.property("tone") == "good")
+    qtbot.waitUntil(lambda: dialog.banner.property("tone") == "good")
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "Writing the new disk")
     assert step_states(dialog) == [StepState.CURRENT, StepState.PENDING]
@@ -366,7 +366,7 @@ def test_answer_leads_with_each_condition_and_offers_its_fix(qtbot, furnished, t
     assert case.words in label_text(dialog, "verdict outcome" if dialog.refusal.isVisible() else "verdict")
     assert dialog.answer.brief.rating.is_trouble
     assert main_button(dialog).isEnabled() is not case.is_refused
-    button = dialog.verdict.remedy_button
+    button = dialog.banner.remedy_button
     assert (button is not None and button.isVisibleTo(dialog)) is (case.fix is not None)
     dialog.close()
 

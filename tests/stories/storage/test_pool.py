@@ -21,9 +21,9 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
-from hvgui.gui.features.overview.verdicts import assess
+from hvgui.gui.features.overview.status_items import assess
 from hvgui.gui.features.storage.pool.capacity_bar import capacity_parts, room_text
 from hvgui.gui.features.storage.pool.outlook_table import outlook_rows
 from hvgui.gui.features.storage.pool.tab import PoolTab
@@ -141,7 +141,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
         assert (name[:6], task) == ("Volume", "Repair")
         assert re.fullmatch(r".+ of [\d.]+ GB, [\d.]+ [MG]B/s, about .+ left", status)
     select_object(app, node_ref(1))
-    assert "Wait for the repair" in verdict(BY_ID["node.drain"], app.window.context).reason
+    assert "Wait for the repair" in availability_of(BY_ID["node.drain"], app.window.context).reason
     assert "The next node can be drained in about" in panes.page.status_line.text
     select_object(app, POOL)
     _skip_until_healthy(qtbot, app)
@@ -292,7 +292,7 @@ def test_menus_only_offer_what_the_storage_has(furnished: Furnish, has_pool: boo
     failure.reject()
     paths = open_settings(app, "paths", node_ref(0))
     assert paths.why_locked() == ("This cluster has no SAN." if has_pool else "")
-    missing = verdict(BY_ID["lun.create" if has_pool else "pool.new-volume"], app.window.context)
+    missing = availability_of(BY_ID["lun.create" if has_pool else "pool.new-volume"], app.window.context)
     assert ("has no SAN" if has_pool else "doesn't use Storage Spaces Direct") in missing.reason
     assert _panes(app).details.pool is None, "its page is built when it's first shown"
 

@@ -116,7 +116,7 @@ def test_expand_disk_links_to_the_extension_that_it_advises(qtbot, furnished):
     vm = replace(vm, disks=(replace(vm.disks[0], controller=Controller.SCSI, path=f"{vm.disks[0].path}x"),))
     dialog = _opened(furnished(cluster_with(vm).record()), vm_ref(0), "vm.expand-disk")
     _until_answer(qtbot, dialog, Rating.WARNING, "Extend Volume1 first.")
-    assert dialog.verdict.remedy_button.text() == "Extend Volume1..."
+    assert dialog.banner.remedy_button.text() == "Extend Volume1..."
 
 
 def test_new_vm_names_one_figure_for_the_space_that_is_left(qtbot, furnished):

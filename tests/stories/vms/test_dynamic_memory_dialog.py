@@ -98,7 +98,7 @@ def click(qtbot, dialog, name):
 
 def click_remedy(qtbot, dialog, label):
     def buttons():
-        return [button for button in dialog.verdict.findChildren(QPushButton) if button.isVisible()]
+        return [button for button in dialog.banner.findChildren(QPushButton) if button.isVisible()]
 
     until(qtbot, lambda: buttons() and buttons()[0].text().startswith(label))
     buttons()[0].click()

@@ -107,7 +107,7 @@ def _refuses(qtbot: QtBot, dialog: ImportDialog, text: str) -> None:
 
 
 def _remedy(dialog: ImportDialog) -> QPushButton:
-    return dialog.verdict.findChild(QPushButton)
+    return dialog.banner.findChild(QPushButton)
 
 
 def _click_remedy(qtbot: QtBot, dialog: ImportDialog, label: str) -> None:

@@ -150,7 +150,7 @@ def test_empty_lab_leads_to_a_vm_that_is_alive(qtbot: QtBot, furnished: Callable
     assert vm.memory.regions, "a migration has changed pages to copy"
     assert vm.memory.settings.dynamic
     select_object(user.app, Ref(Kind.CLUSTER))
-    user.until(user.app.window.panes.page.status_line.verdicts.isVisible)
+    user.until(user.app.window.panes.page.status_line.item_row.isVisible)
 
 
 @pytest.mark.thorough

@@ -64,7 +64,7 @@ def _faults_of(qtbot: QtBot, dialog: QDialog) -> Iterator[str]:
         yield f"it has {_tallest_blank(dialog)} blank points: see fits_contents"
     if dialog.findChild(ScrolledWindow) is not None:
         yield "it only fits the screen by scrolling"
-    if isinstance(dialog, GraphDialog) and not dialog.verdict.words.text().strip():
+    if isinstance(dialog, GraphDialog) and not dialog.banner.words.text().strip():
         yield "its answer is blank"
     if isinstance(dialog, GraphDialog) and dialog.page.width() > dialog.form_area.viewport().width():
         yield f"its form is {dialog.page.width()} points wide, and cut off"

@@ -26,7 +26,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import TIB
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, link_ref, node_ref, vm_ref
@@ -186,7 +186,7 @@ def test_dialogs_show_names_whole_and_as_written_and_no_field_raises_on_half_typ
         select_object(app, ref)
         has_seen_settings = False
         for command in tuple(left):
-            if not verdict(command, app.window.context).enabled:
+            if not availability_of(command, app.window.context).enabled:
                 continue
             left.remove(command)
             for window in _opened(command, app):

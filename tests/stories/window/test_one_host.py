@@ -16,7 +16,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.exchange.reports.capacity_report import capacity_html
 from hvgui.exchange.reports.incident_report import incidents_html
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.details.status_line import StatusLine
 from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
 from hvgui.gui.features.storage.disks.add_disk.choices import lasting_home, ranked_places
@@ -173,7 +173,7 @@ def test_command_whose_request_needs_a_cluster_says_so_too(furnished: Furnish) -
         if request is not None and request.needs_cluster:
             assert command.needs_cluster, command.id
         if command.needs_cluster:
-            assert not verdict(command, context.about((ref,) if ref else ())).enabled
+            assert not availability_of(command, context.about((ref,) if ref else ())).enabled
 
 
 def test_menus_of_a_cluster_return_when_the_host_is_closed(furnished: Furnish) -> None:

@@ -20,8 +20,8 @@ from hvgui.gui.details.state_line import state_line
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview.large_graph import TotalPanel
 from hvgui.gui.features.overview.small_graphs import Total
+from hvgui.gui.features.overview.status_items import assess
 from hvgui.gui.features.overview.tab import OverviewTab
-from hvgui.gui.features.overview.verdicts import assess
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model import health
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
@@ -69,8 +69,8 @@ class Story:
     def agrees(self) -> bool:
         return tiles_of(self.cards) == self.owners()
 
-    def verdicts(self) -> list[str]:
-        return [verdict.text for verdict in assess(cluster_of(self.app), self.app.bridge.latest)]
+    def status_items(self) -> list[str]:
+        return [item.text for item in assess(cluster_of(self.app), self.app.bridge.latest)]
 
 
 @pytest.fixture
@@ -123,7 +123,7 @@ def test_the_vms_of_a_draining_node_land_on_their_outlines(story: Story) -> None
     story.until(lambda: story.cards.lab.landings.keys() == {0, 1, 2})
     foretold = outlines_of(story.cards)
     assert foretold == story.cards.lab.landings
-    assert "NODE1 is draining: 3 VMs left" in story.verdicts()
+    assert "NODE1 is draining: 3 VMs left" in story.status_items()
     route = story.cards.routes[0]
     assert route.target is not None
     story.qtbot.mouseClick(story.cards, Qt.MouseButton.LeftButton, pos=route.target.center().toPoint())
@@ -151,7 +151,7 @@ def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Sto
     assert graphs.graphs[2].figure == "30"
     assert story.app.window.panes is not None
     assert state_line(story.app.window.panes.cluster_view, Ref(Kind.CLUSTER)).state == "NODE1 is isolated."
-    assert "3 VMs are unavailable" in story.verdicts()
+    assert "3 VMs are unavailable" in story.status_items()
     story.run_until(lambda: all(vm.is_running for vm in cluster_of(story.app).vms.values()))
     after = story.owners()
     story.until(lambda: not outlines_of(cards) and graphs.totals.clients_cut_off == 0)

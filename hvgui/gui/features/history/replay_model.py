@@ -15,7 +15,7 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.translate import tr
-from hvgui.lab.replay.advice import Precaution, ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion, ReplayVerdict
+from hvgui.lab.replay.advice import Precaution, ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayOutcome, ReplayQuestion
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -93,7 +93,7 @@ class ReplayModel(QObject):
         """Return why no lab can be created now, or an empty string."""
         if self.is_creating_lab:
             return tr("A lab is being created. Wait until it opens.")
-        if self.advice is not None and self.advice.verdict is ReplayVerdict.IMPOSSIBLE:
+        if self.advice is not None and self.advice.outcome is ReplayOutcome.IMPOSSIBLE:
             return self.advice.sentence
         return ""
 
@@ -111,7 +111,7 @@ class ReplayModel(QObject):
 
     @property
     def _is_in_progress(self) -> bool:
-        return self.advice is not None and self.advice.verdict is ReplayVerdict.IN_PROGRESS
+        return self.advice is not None and self.advice.outcome is ReplayOutcome.IN_PROGRESS
 
     def _cached_advice(self) -> ReplayAdvice | None:
         for outage, advice in self._answers:

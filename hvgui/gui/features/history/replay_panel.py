@@ -29,13 +29,13 @@ from hvgui.gui.widgets.controls import (
     push_button,
     vbox,
 )
-from hvgui.lab.replay.advice import MAX_PRECAUTIONS, HelpfulPrecaution, ReplayLab, ReplayVerdict
+from hvgui.lab.replay.advice import MAX_PRECAUTIONS, HelpfulPrecaution, ReplayLab, ReplayOutcome
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.bridge import Bridge
 
-_DOUBTS = (ReplayVerdict.DIFFERS, ReplayVerdict.CAUSE_MATTERS)
+_DOUBTS = (ReplayOutcome.DIFFERS, ReplayOutcome.CAUSE_MATTERS)
 _BAR_WIDTH = 120
 
 
@@ -120,7 +120,7 @@ class ReplayPanel(QWidget):
         if advice is not None:
             helpful = advice.helpful
             sentence = advice.sentence
-        if self.work.failure or (advice is not None and advice.verdict in _DOUBTS):
+        if self.work.failure or (advice is not None and advice.outcome in _DOUBTS):
             tone = Rating.WARNING
         self.sentence.setText(sentence)
         set_tone(self.sentence, tone)

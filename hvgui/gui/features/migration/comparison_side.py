@@ -1,4 +1,4 @@
-"""One side of the comparison of two migrations: its graphs of memory and video, its values and its verdict."""
+"""One side of the comparison of two migrations: its graphs of memory and video, its values and its answer."""
 
 from __future__ import annotations
 
@@ -248,7 +248,7 @@ class ComparisonSide(QFrame):
         self.source.currentIndexChanged.connect(self.source_chosen)
 
     @property
-    def verdict(self) -> str:
+    def answer_text(self) -> str:
         """All words of the band above the charts."""
         return self._banner.words.accessibleName()
 
@@ -337,8 +337,8 @@ class ComparisonSide(QFrame):
         summary = migration_values_text(migration, has_video=has_video, is_counted=is_counted)
         self.figures.show_result(migration, summary, is_counted=is_counted)
         knows_clients = self._bridge.following is None
-        verdict = _verdict(migration, has_video=has_video, is_counted=is_counted, knows_clients=knows_clients)
-        self._banner.show_brief(verdict, drawing=TONE_ICONS[verdict.rating])
+        brief = _brief(migration, has_video=has_video, is_counted=is_counted, knows_clients=knows_clients)
+        self._banner.show_brief(brief, drawing=TONE_ICONS[brief.rating])
 
     def show_message(self, sentence: str, rating: Rating = Rating.UNKNOWN) -> None:
         """Set the line above the charts."""
@@ -349,7 +349,7 @@ def _greatest(lines: Sequence[Line]) -> float:
     return max((float(np.fmax.reduce(values, initial=0.0)) for _, values in lines), default=0.0)
 
 
-def _verdict(migration: ShownMigration, *, has_video: bool, is_counted: bool, knows_clients: bool) -> Brief:
+def _brief(migration: ShownMigration, *, has_video: bool, is_counted: bool, knows_clients: bool) -> Brief:
     """Describe what clients notice."""
     result = migration.series.result
     if result is None:

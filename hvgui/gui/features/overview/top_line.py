@@ -1,4 +1,4 @@
-"""The verdicts in the cluster's status line, such as N-1 capacity. `verdicts.py` decides which there are."""
+"""The items in the cluster's status line, such as N-1 capacity. `status_items.py` decides which there are."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from PySide6.QtWidgets import QLabel, QMenu, QSizePolicy, QToolButton, QWidget, 
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.features.overview.verdicts import ClusterVerdict, assess, more_text, not_shown, with_findings
+from hvgui.gui.features.overview.status_items import StatusItem, assess, more_text, not_shown, with_findings
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.live_query import LiveQuery
@@ -40,25 +40,25 @@ _LATER_MS = 2000
 _REASON_WIDTH = 340
 
 
-class VerdictLine(QWidget):
-    """Shows the verdicts that fit. They are computed on a thread, and have an hourglass while they are out of date."""
+class StatusItemRow(QWidget):
+    """Shows the items that fit. They are computed on a thread, and have an hourglass while they are out of date."""
 
     followed = Signal(object)
-    """Emitted with the verdict that the user wants details on."""
+    """Emitted with the item that the user wants details on."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("verdicts")
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         self._view = cluster_view
-        self.verdicts: tuple[ClusterVerdict, ...] = ()
-        self._assessed: tuple[ClusterVerdict, ...] = ()
+        self.items: tuple[StatusItem, ...] = ()
+        self._assessed: tuple[StatusItem, ...] = ()
         self.is_stale = True
         self._changes = self._asked_changes = 0
         self.buttons = [self._button(f"verdict {number}") for number in range(_MAX_SHOWN)]
         self._more = self._button("more verdicts")
         self._shown = 0
-        self._answer: Future[tuple[ClusterVerdict, ...]] = Future()
+        self._answer: Future[tuple[StatusItem, ...]] = Future()
         self._query = LiveQuery("assess cluster", cluster_view.bridge, self, self._ask, debounce_ms=_SOON_MS)
         self._query.answered.connect(self._on_assessed)
         self._query.failed.connect(self._on_failure)
@@ -91,18 +91,18 @@ class VerdictLine(QWidget):
                 self.redraw()
         self._query.refresh_in(_SOON_MS if self.is_stale else self._view.debounce_ms(_LATER_MS))
 
-    def _ask(self) -> Future[tuple[ClusterVerdict, ...]]:
+    def _ask(self) -> Future[tuple[StatusItem, ...]]:
         self._asked_changes = self._changes
         self._answer = ask_on_thread(partial(assess, self._view.cluster.fork(), self._view.sample))
         return self._answer
 
-    def _on_assessed(self, verdicts: tuple[ClusterVerdict, ...]) -> None:
-        self._assessed = verdicts
+    def _on_assessed(self, items: tuple[StatusItem, ...]) -> None:
+        self._assessed = items
         self.is_stale = self._asked_changes != self._changes
         self._add_findings()
 
     def _add_findings(self) -> None:
-        self.verdicts = with_findings(
+        self.items = with_findings(
             self._assessed, self._view.health.report, is_current=not self._view.health.is_outdated
         )
         if self.isVisible():
@@ -113,17 +113,17 @@ class VerdictLine(QWidget):
         self._answer.result()  # It can only be a bug, so it's raised here to be reported.
 
     def redraw(self) -> None:
-        """Show the verdicts that fit, and the number of the others."""
+        """Show the items that fit, and the number of the others."""
         left = 0
         self._shown = 0
         report = self._view.health.report
         for number, button in enumerate(self.buttons):
-            fits = self._shown == number < len(self.verdicts)
+            fits = self._shown == number < len(self.items)
             if fits:
-                self._fill_button(button, self.verdicts[number])
+                self._fill_button(button, self.items[number])
                 width = button.sizeHint().width()
-                self._more.setText(more_text(self.verdicts, number + 1, report))
-                has_more = number + 1 < len(self.verdicts)
+                self._more.setText(more_text(self.items, number + 1, report))
+                has_more = number + 1 < len(self.items)
                 more_width = self._more.sizeHint().width() if has_more else 0
                 fits = left + width + more_width <= self.width()
             if fits:
@@ -131,49 +131,49 @@ class VerdictLine(QWidget):
                 left += width + 6
                 self._shown = number + 1
             button.setVisible(fits)
-        self._more.setText(more_text(self.verdicts, self._shown, report))
+        self._more.setText(more_text(self.items, self._shown, report))
         self._more.setGeometry(left, 0, self._more.sizeHint().width(), self.height())
-        self._more.setVisible(self._shown < len(self.verdicts))
+        self._more.setVisible(self._shown < len(self.items))
 
-    def _fill_button(self, button: QToolButton, verdict: ClusterVerdict) -> None:
-        button.setText(" " + escape_mnemonic(verdict.text))
-        is_stale = self._view.health.is_outdated if verdict.aspect is None else self.is_stale
+    def _fill_button(self, button: QToolButton, item: StatusItem) -> None:
+        button.setText(" " + escape_mnemonic(item.text))
+        is_stale = self._view.health.is_outdated if item.aspect is None else self.is_stale
         if is_stale:
             button.setIcon(icon("hourglass", Ink.MUTED))
             button.setToolTip(tr("Out of date. Recalculating."))
-            button.setAccessibleName(tr("{verdict} (out of date)", verdict=verdict.text))
+            button.setAccessibleName(tr("{item} (out of date)", item=item.text))
         else:
-            button.setIcon(icon(_ICONS[verdict.tone], verdict.tone))
-            button.setToolTip(verdict.why)
-            button.setAccessibleName(verdict.text)
+            button.setIcon(icon(_ICONS[item.tone], item.tone))
+            button.setToolTip(item.why)
+            button.setAccessibleName(item.text)
 
     def _explain(self) -> None:
-        """Go to a finding, or open the reason for another verdict, or the list of those that don't fit."""
+        """Go to a finding, or open the reason for another item, or the list of those that don't fit."""
         button = self.sender()
         if not isinstance(button, QToolButton):
             return
-        if button is not self._more and self.verdicts[self.buttons.index(button)].finding:
-            self.followed.emit(self.verdicts[self.buttons.index(button)])
+        if button is not self._more and self.items[self.buttons.index(button)].finding:
+            self.followed.emit(self.items[self.buttons.index(button)])
             return
         menu = popup_menu(self)
         if button is self._more:
-            self._list_hidden_verdicts(menu)
+            self._list_hidden_items(menu)
         else:
-            self._show_reason(menu, self.verdicts[self.buttons.index(button)])
+            self._show_reason(menu, self.items[self.buttons.index(button)])
         menu.triggered.connect(self._follow)
         menu.popup(button.mapToGlobal(button.rect().bottomLeft()))
 
-    def _list_hidden_verdicts(self, menu: QMenu) -> None:
-        rest = not_shown(self.verdicts, self._shown, self._view.health.report)
-        for row, verdict in enumerate(rest[:_MAX_LISTED]):
-            if row and rest[row - 1].finding and not verdict.finding:
+    def _list_hidden_items(self, menu: QMenu) -> None:
+        rest = not_shown(self.items, self._shown, self._view.health.report)
+        for row, item in enumerate(rest[:_MAX_LISTED]):
+            if row and rest[row - 1].finding and not item.finding:
                 menu.addSeparator()
-            action = menu.addAction(icon(_ICONS[verdict.tone], verdict.tone), escape_mnemonic(verdict.text))
-            action.setToolTip(verdict.why)
-            action.setData(verdict)
+            action = menu.addAction(icon(_ICONS[item.tone], item.tone), escape_mnemonic(item.text))
+            action.setToolTip(item.why)
+            action.setData(item)
 
-    def _show_reason(self, menu: QMenu, verdict: ClusterVerdict) -> None:
-        label = QLabel(verdict.why, menu)
+    def _show_reason(self, menu: QMenu, item: StatusItem) -> None:
+        label = QLabel(item.why, menu)
         label.setWordWrap(True)
         label.setContentsMargins(12, 8, 12, 8)
         label.setFixedSize(_REASON_WIDTH, label.heightForWidth(_REASON_WIDTH))
@@ -181,9 +181,9 @@ class VerdictLine(QWidget):
         why.setDefaultWidget(label)
         menu.addAction(why)
         menu.addSeparator()
-        show_object = tr("Show {name}", name=ref_name(self._view.cluster, verdict.ref))
+        show_object = tr("Show {name}", name=ref_name(self._view.cluster, item.ref))
         titles = {"what if": tr("What if..."), "quorum": tr("Show votes"), "health": tr("Show Health")}
-        menu.addAction(escape_mnemonic(titles.get(verdict.tab, show_object))).setData(verdict)
+        menu.addAction(escape_mnemonic(titles.get(item.tab, show_object))).setData(item)
 
     def _follow(self, action: QAction) -> None:
         if action.data() is not None:
@@ -193,7 +193,7 @@ class VerdictLine(QWidget):
         return QSize(0, self.fontMetrics().height() + 12)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """Show as many verdicts as fit."""
+        """Show as many items as fit."""
         super().resizeEvent(event)
         self.redraw()
 

@@ -63,11 +63,11 @@ class RoomBars(PaintedChart):
         line_height = min(0.3 * place.height(), 2.5 * inks.line)
         above = QRectF(place.left(), place.top(), place.width(), line_height)
         below = above.translated(0, place.height() - line_height)
-        free, needed, verdict = _texts_of(candidate)
+        free, needed, result = _texts_of(candidate)
         rating = Rating.BAD if candidate.missing_bytes > 0 else Rating.GOOD
-        beside_verdict = above.adjusted(0, 0, -text_width(inks.title, verdict) - _PADDING, 0)
-        write(painter, beside_verdict, candidate.name, inks.title, inks.text, LEFT)
-        write(painter, above, verdict, inks.title, inks.tone(rating), RIGHT)
+        beside_result = above.adjusted(0, 0, -text_width(inks.title, result) - _PADDING, 0)
+        write(painter, beside_result, candidate.name, inks.title, inks.text, LEFT)
+        write(painter, above, result, inks.title, inks.tone(rating), RIGHT)
         pixels_per_byte = place.width() / scale_bytes
         self._paint_bar(painter, candidate, place.adjusted(0, line_height, 0, -line_height), pixels_per_byte)
         # Each size stands below the end of its part. The smaller one gives way.
@@ -98,7 +98,7 @@ class RoomBars(PaintedChart):
 
 def _texts_of(candidate: RoomCandidate) -> tuple[str, str, str]:
     free, needed = format_compared_bytes(candidate.free_bytes, candidate.needed_bytes)
-    verdict = tr("Enough room")
+    result = tr("Enough room")
     if candidate.missing_bytes > 0:
-        verdict = tr("{size} missing", size=format_bytes(candidate.missing_bytes))
-    return tr("{size} free", size=free), tr("{size} needed", size=needed), verdict
+        result = tr("{size} missing", size=format_bytes(candidate.missing_bytes))
+    return tr("{size} free", size=free), tr("{size} needed", size=needed), result

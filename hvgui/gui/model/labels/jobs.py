@@ -7,7 +7,7 @@ from hvgui.gui.style.translate import tr
 
 
 def solve_first() -> str:
-    """Return the reason for disabling the main button when the verdict already explains the problem."""
+    """Return the reason for disabling the main button when the answer already explains the problem."""
     return tr("Fix the problem above first.")
 
 

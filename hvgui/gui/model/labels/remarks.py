@@ -1,4 +1,4 @@
-"""The remarks below the verdict of a dialog: what the checks and the forecast say, each thing once."""
+"""The remarks below the answer of a dialog: what the checks and the forecast say, each thing once."""
 
 from __future__ import annotations
 

@@ -13,7 +13,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.gui.commands.availability import FEW, verdict
+from hvgui.gui.commands.availability import FEW, availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.settings.page import Row, SettingsPage
@@ -137,7 +137,7 @@ class CommandButtons(QWidget):
         """Update which commands are available."""
         context = self._subject.context.about(self._subject.refs)
         for command, button in self._buttons.items():
-            availability = verdict(command, context)
+            availability = availability_of(command, context)
             button.setEnabled(availability.enabled)
             button.setToolTip(availability.reason or tr(command.explanation))
 

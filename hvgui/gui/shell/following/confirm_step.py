@@ -15,7 +15,7 @@ from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extende
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.verdict import StatedVerdict
-from hvgui.gui.features.migration.migrate.sentences import several_before, verdict_before, with_remarks
+from hvgui.gui.features.migration.migrate.sentences import brief_before, several_before, with_remarks
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.shell.following.allowing import AllowChanges
@@ -358,7 +358,5 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
         )
         return extended(several, general.reasons)
     name = vm_name(bridge.cluster, proposal.request.vm)
-    own = verdict_before(
-        forecast, TaskKind.LIVE_MIGRATION, name, proposal.goal.target, knows_clients=False, is_real=True
-    )
+    own = brief_before(forecast, TaskKind.LIVE_MIGRATION, name, proposal.goal.target, knows_clients=False, is_real=True)
     return with_remarks(replace(own, remarks=()), general.reasons)

@@ -119,16 +119,16 @@ class ConnectionCheckWindow(FormDialog):
 
     def _show_progress(self, news: tuple[str, float]) -> None:
         text, done_share = news
-        self.verdict.show_message(f"{text}...")
+        self.banner.show_message(f"{text}...")
         self._progress.setValue(round(100 * done_share))
 
     def _show_error(self, error: BaseException) -> None:
-        self.verdict.show_message(error_sentence(error), Rating.BAD)
+        self.banner.show_message(error_sentence(error), Rating.BAD)
         self._update_buttons()
 
     def _show_report(self, report: ConnectionReport) -> None:
         self.report = report
-        self.verdict.show_message(report.sentence, report.rating)
+        self.banner.show_message(report.sentence, report.rating)
         for node, checks in report.by_node().items():
             self._add_node(node, checks)
         if not report.failed:

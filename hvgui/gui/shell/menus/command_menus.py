@@ -127,7 +127,7 @@ class ChoiceMenu(CommandMenu):
     def fill(self) -> None:
         """Fill the submenu again. If there are too many choices, the last entry lists all of them."""
         self.clear()
-        if self.command.choices is None or not self._registry.checker.verdict(self.command).enabled:
+        if self.command.choices is None or not self._registry.checker.availability(self.command).enabled:
             return
         choices = self.command.choices(self._registry.context)
         listed = choices if len(choices) <= MAX_ENTRIES else choices[: MAX_ENTRIES - 1]
@@ -193,7 +193,7 @@ class LaidOutMenu(CommandMenu):
             return []
         if entry.suits_selection is not None and not entry.suits_selection(context):
             return []
-        reason = self._registry.checker.verdict(command).reason
+        reason = self._registry.checker.availability(command).reason
         choice = MenuEntry(f"{tr(page.title)}...", partial(_open_page, entry), reason, tr(command.explanation))
         action = ChoiceAction(choice, self._registry, menu)
         action.setObjectName(f"{entry.command}#{entry.page}")
@@ -207,7 +207,7 @@ class LaidOutMenu(CommandMenu):
         if isinstance(entry, FirstOf):
             commands = [BY_ID[command_id] for command_id in entry.commands]
             supported = [command for command in commands if not missing_feature_reason(command, self._registry.context)]
-            available = [command for command in supported if checker.verdict(command).enabled]
+            available = [command for command in supported if checker.availability(command).enabled]
             return tuple(available or supported)[:1]
         if isinstance(entry, DuringJob):
             if not _has_running_job(self._registry.context):
@@ -218,7 +218,7 @@ class LaidOutMenu(CommandMenu):
         return offered(entry, self._registry.context, checker)
 
     def _action(self, menu: QMenu, command: Command) -> tuple[QAction, str]:
-        availability = self._registry.checker.verdict(command)
+        availability = self._registry.checker.availability(command)
         reason_below = availability.reason
         if reason_below and is_reason_obvious(command, self._registry.context):
             reason_below = ""
@@ -292,9 +292,9 @@ def _has_running_job(context: CommandContext) -> bool:
 
 def is_relevant(command: str, opposite: str, context: CommandContext, checker: AvailabilityChecker) -> bool:
     """Return whether the reversing command of a pair is the relevant one for the selection."""
-    if checker.verdict(BY_ID[command]).enabled:
+    if checker.availability(BY_ID[command]).enabled:
         return True
-    if checker.verdict(BY_ID[opposite]).enabled:
+    if checker.availability(BY_ID[opposite]).enabled:
         return False
     is_in_state = _IS_IN_STATE_TO_END.get(command)
     refs = context.refs

@@ -14,7 +14,7 @@ from PySide6.QtGui import QHideEvent, QKeyEvent
 from PySide6.QtWidgets import QFrame, QLineEdit, QListView, QWidget
 
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.commands.availability import missing_feature_reason, verdict
+from hvgui.gui.commands.availability import availability_of, missing_feature_reason
 from hvgui.gui.commands.command import Command, CommandPage, MenuEntry, chosen, is_left_out
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.objects import Ref
@@ -183,7 +183,7 @@ class CommandPalette(QFrame):
         # The tree reports its selection only in the next turn of the event loop.
         registry.context.refs = (ref,)
         registry.refresh()
-        availability = verdict(command, registry.context)
+        availability = availability_of(command, registry.context)
         if not availability.enabled:
             self._show_message(availability.reason)
         elif command.choices is None:
@@ -247,7 +247,7 @@ def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
     context = registry.context
     if is_left_out(command, context):
         return ()
-    availability = registry.checker.verdict(command)
+    availability = registry.checker.availability(command)
     name = command.named(context).rstrip(".")
     title = f"{without_mnemonic(tr(command.menu))}: {name}"
     if command.choices is not None and availability.enabled:

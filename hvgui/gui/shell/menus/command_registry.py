@@ -66,7 +66,7 @@ class CommandAction(QAction):
 
     def update_state(self) -> None:
         """Update whether it is available, with the reason as a tooltip."""
-        availability = self._registry.checker.verdict(self.command)
+        availability = self._registry.checker.availability(self.command)
         if self.command.naming is not None:
             self._set_title(self.command.named(self._registry.context))
         if self._shown == (availability, self._title):
@@ -137,15 +137,15 @@ class CommandRegistry(QObject):
         self.checker = AvailabilityChecker(context, self)
         self._planning = Slices("plan a command", self)
         self._refresh_soon = soon("refresh commands", self, self.refresh)
-        self._has_verdicts = False
+        self._shows_availability = False
         """False until the first refresh, because commands ask the window, which is still being built."""
         self._menus: dict[str, QMenu] = {}
         self.actions = CommandActions(self._new_action)
-        self.checker.changed.connect(self.show_verdicts)
+        self.checker.changed.connect(self.show_availability)
 
     def _new_action(self, command: Command) -> CommandAction:
         action = CommandAction(command, self)
-        if self._has_verdicts:
+        if self._shows_availability:
             action.update_state()
         return action
 
@@ -168,7 +168,7 @@ class CommandRegistry(QObject):
         self._refresh_soon.stop()
         self.checker.renew()
         self.checker.check_ahead(COMMANDS)
-        self.show_verdicts()
+        self.show_availability()
 
     def follow_selection(self) -> None:
         """Check the commands that have a shortcut, which may be pressed next, and the others in a later turn."""
@@ -184,9 +184,9 @@ class CommandRegistry(QObject):
         """Cancel a pending refresh, because the window closes."""
         self._refresh_soon.stop()
 
-    def show_verdicts(self) -> None:
+    def show_availability(self) -> None:
         """Apply the latest availability to all actions."""
-        self._has_verdicts = True
+        self._shows_availability = True
         for action in self.actions.created():
             action.update_state()
 
@@ -238,9 +238,9 @@ class CommandRegistry(QObject):
         """
         self.checker.renew()
         command = command.as_offered(self.context)
-        if not self.checker.verdict(command).enabled:
+        if not self.checker.availability(command).enabled:
             if self.context.is_following:  # A link may lead to what only a lab offers.
-                self.context.window.show_message(self.checker.verdict(command).reason)
+                self.context.window.show_message(self.checker.availability(command).reason)
             return
         if command.request is None:
             if command.run is not None:

@@ -52,7 +52,7 @@ class ObjectPage(QWidget):
         self.header = ObjectHeader(self._context, self._checker, self)
         self.status_line = StatusLine(cluster_view, self)
         self.details.put_below_tabs(self.status_line)
-        self.status_line.verdicts.followed.connect(self.details.follow_verdict)
+        self.status_line.item_row.followed.connect(self.details.follow_item)
         self._update_timer = timer("update header", self, self._update_commands)
         self.setLayout(vbox(self.header, (self.details, 1), margins=0, spacing=0))
         self._checker.changed.connect(self.header.commands.update_state)
@@ -141,12 +141,12 @@ class CommandButton(IconButton):
         """Update whether the button is available, with the reason as a tooltip."""
         first, *other = self.data.commands
         # If several objects need different commands, the first one is shown. A paused node can still be drained.
-        is_clear = len(self._context.refs) == 1 or not self._checker.verdict(BY_ID[first]).enabled
+        is_clear = len(self._context.refs) == 1 or not self._checker.availability(BY_ID[first]).enabled
         is_clear = is_clear and not self._is_draining(first)
         shows_opposite = bool(other) and is_clear and is_relevant(other[0], first, self._context, self._checker)
         self._shown = 1 if shows_opposite else 0
         command = BY_ID[self.command].as_offered(self._context)
-        availability = self._checker.verdict(command)
+        availability = self._checker.availability(command)
         title = tr(self.data.titles[self._shown])
         if title != self.accessibleName():
             self.setText(_beside_icon(title))

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QApplication, QDialog
 from shiboken6 import isValid
 
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, finish_assemblies, import_named, open_in_steps
 from hvgui.gui.model.objects import Ref
@@ -97,7 +97,7 @@ class TourStage:
                 window.ask_migration((subject.vm,), kind, None)
             case str() as name:
                 command_id, _, page = name.partition("#")
-                availability = verdict(BY_ID[command_id], self._context.about((subject,)))
+                availability = availability_of(BY_ID[command_id], self._context.about((subject,)))
                 if not availability.enabled:
                     return availability.reason
                 window.run_command(command_id, page, (subject,))

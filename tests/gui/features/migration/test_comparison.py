@@ -28,7 +28,7 @@ from hvgui.gui.features.migration.comparison_side import (
     recorded_stream,
 )
 from hvgui.gui.features.migration.migrate.figures import compare
-from hvgui.gui.features.migration.migrate.sentences import verdict_before
+from hvgui.gui.features.migration.migrate.sentences import brief_before
 from hvgui.gui.features.overview.drops import with_forecast
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_series import series_of_ended
@@ -134,8 +134,8 @@ def test_the_second_question_waits_for_the_first_answer(
     future.set_result(forecast_of(live_task(), tasks=(QUICK,), blackout_seconds=Span(40, 40, 40), connections_lost=4))
     bridge.tick()
     live, quick = dialog.sides
-    assert live.verdict == "Clients won't notice; The video keeps playing, no connections lost."
-    assert quick.verdict == "Clients will lose their connections; The video stalls for 38 s, 4 connections lost."
+    assert live.answer_text == "Clients won't notice; The video keeps playing, no connections lost."
+    assert quick.answer_text == "Clients will lose their connections; The video stalls for 38 s, 4 connections lost."
     assert dialog.answer.brief.sentence == "Live migration has the shorter blackout"
     assert dialog.answer.brief.figures_text == "120 ms live migration, 40 s quick migration"
     first, second = live.memory.drawing, quick.memory.drawing
@@ -181,12 +181,12 @@ def test_migrate_compare_and_a_drag_judge_the_slow_end_alike(context, blackout_s
     forecast = forecast_with_range(blackout_seconds, slower, is_assumed=is_assumed)
     kind = TaskKind.LIVE_MIGRATION
     side = side_with(context, forecast)
-    assert verdict_before(forecast, kind, "VM00", "HOST2", is_real=True).rating is rating
+    assert brief_before(forecast, kind, "VM00", "HOST2", is_real=True).rating is rating
     assert with_forecast(DropOffer(Rating.GOOD, "Can host VM00", ""), forecast, is_real=True).tone is rating
 
     is_promised = rating is Rating.GOOD
-    assert ("won't notice" in side.verdict) == is_promised
-    for text in (side.verdict, side.figures.text()):
+    assert ("won't notice" in side.answer_text) == is_promised
+    for text in (side.answer_text, side.figures.text()):
         assert ("no connections lost" in text) == is_promised
         assert ("keeps playing" in text) == is_promised
     assert ("0" in [label.text() for label in side.figures.findChildren(QLabel)]) == is_promised
@@ -207,7 +207,7 @@ def test_blockers_are_shown_on_each_side(context: tuple[ScriptedSession, Bridge,
     nodes = [msgspec.structs.replace(node, state=NodeState.PAUSED) for node in bridge.cluster.nodes.values()][1:]
     play(bridge, session, [Frame(0, Pace(), Changes(tuple(nodes)))])
     dialog = opened(context)
-    assert all("because it is paused" in side.verdict for side in dialog.sides)
+    assert all("because it is paused" in side.answer_text for side in dialog.sides)
     assert all(side.busy_bar.isHidden() for side in dialog.sides)
 
 
@@ -216,7 +216,7 @@ def test_deleted_vm_is_reported(context: tuple[ScriptedSession, Bridge, QWidget]
     dialog = opened(context)
     play(bridge, session, [Frame(0, Pace(), Changes(removed_vms=(VmId(0),)))])
     dialog.ask()
-    assert {side.verdict for side in dialog.sides} == {"This VM is no longer in the cluster."}
+    assert {side.answer_text for side in dialog.sides} == {"This VM is no longer in the cluster."}
 
 
 def test_two_real_migrations_are_shown_side_by_side(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
@@ -250,8 +250,8 @@ def test_forecast_for_a_real_cluster_promises_no_more_than_migrate(context):
     side = side_with(context, forecast)
     real = dataclasses.replace(side.selected_migration(), is_rough=True)
     side.draw(real, (real,))
-    in_migrate = verdict_before(forecast, TaskKind.LIVE_MIGRATION, "VM00", "HOST2", is_real=True)
-    assert side.verdict == f"{in_migrate.sentence}."
+    in_migrate = brief_before(forecast, TaskKind.LIVE_MIGRATION, "VM00", "HOST2", is_real=True)
+    assert side.answer_text == f"{in_migrate.sentence}."
 
 
 def test_unread_memory_gives_no_certain_blackout_even_without_a_range(context):

@@ -127,13 +127,13 @@ def press(qtbot: QtBot, dialog: QDialog, key: Qt.Key) -> None:
 
 def _verdict(dialog: MigrateDialog) -> tuple[str, str]:
     dialog.redraw()
-    return label_text(dialog, "verdict"), dialog.verdict.property("tone")
+    return label_text(dialog, "verdict"), dialog.banner.property("tone")
 
 
 def _spoken(dialog: MigrateDialog) -> tuple[str, str]:
     """Return the whole answer, with its quiet line and its figures."""
     dialog.redraw()
-    return dialog.verdict.words.accessibleName(), dialog.verdict.property("tone")
+    return dialog.banner.words.accessibleName(), dialog.banner.property("tone")
 
 
 def _figures(dialog: MigrateDialog) -> dict[str, str]:
@@ -602,7 +602,7 @@ def test_result_keeps_the_caveat_on_memory_that_was_not_read(
     play(context.bridge, context.session, [list(Script(live_task(), vm).frames())[-1]])
     text, tone = _verdict(dialog)
     assert text == "VM00 moved to NODE2"
-    assert caveat in dialog.verdict.outcome.text()
+    assert caveat in dialog.banner.outcome.text()
     assert tone == "muted"
 
 

@@ -15,7 +15,7 @@ from hvgui.gui.features.migration.migrate.figures import (
     judged_on,
     span_text,
 )
-from hvgui.gui.features.migration.migrate.sentences import several_after, verdict_after, verdict_before
+from hvgui.gui.features.migration.migrate.sentences import brief_after, brief_before, several_after
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.lab.messages.frames import Span
 from hvgui.requests.core.problems import warning
@@ -69,7 +69,7 @@ def test_range_is_omitted_when_both_ends_look_the_same() -> None:
     ],
 )
 def test_verdict_is_in_the_future_tense(changes: dict[str, object], kind: TaskKind, sentence: str, tone: str) -> None:
-    brief = verdict_before(forecast_of(live_task(), **changes), kind, "VM", "N")
+    brief = brief_before(forecast_of(live_task(), **changes), kind, "VM", "N")
     said = brief.text.replace("\nVM moves to N.", f": {brief.figures_text.removeprefix('43 s in all, ')}")
     assert (said, brief.rating.value) == (sentence, tone)
 
@@ -78,7 +78,7 @@ def test_verdict_is_in_the_future_tense(changes: dict[str, object], kind: TaskKi
 def test_rough_blackout_is_no_longer_than_the_whole_move(seconds: float, time: str) -> None:
     span = Span(seconds, seconds, seconds)
     forecast = forecast_of(live_task(), connections_lost=4, blackout_seconds=span, duration_seconds=span)
-    brief = verdict_before(forecast, TaskKind.MOVE, "VM", "N", is_real=True, is_counted=False)
+    brief = brief_before(forecast, TaskKind.MOVE, "VM", "N", is_real=True, is_counted=False)
     assert brief.figures_text == f"{time} in all, ≈ {time} blackout"
     assert (brief.sentence, brief.remarks) == ("Clients will lose their connections", ())
 
@@ -98,8 +98,8 @@ def test_anti_affinity_is_warned_about_once() -> None:
 def test_loss_is_never_good_even_when_it_was_forecast(loss: dict[str, object]) -> None:
     fine = Script(live_task()).ended_task()
     task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, **loss))
-    assert verdict_before(judged_on(Cluster(streaming_record()), None, task), LIVE, "VM", "N").rating.value == "warning"
-    assert verdict_after(task, "VM", "N").rating.value == "warning"
+    assert brief_before(judged_on(Cluster(streaming_record()), None, task), LIVE, "VM", "N").rating.value == "warning"
+    assert brief_after(task, "VM", "N").rating.value == "warning"
     assert several_after((fine, task), 2, str).rating.value == "warning"
     assert several_after((fine, fine), 2, str).rating.value == "good"
     assert several_after((fine, fine), 3, str).rating.value == "warning"
@@ -108,7 +108,7 @@ def test_loss_is_never_good_even_when_it_was_forecast(loss: dict[str, object]) -
 def test_clients_do_not_notice_a_short_pause_at_the_limit_of_passes() -> None:
     fine = Script(live_task()).ended_task()
     task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, converged=False))
-    for brief in (verdict_after(task, "VM", "N"), several_after((fine, task), 2, str)):
+    for brief in (brief_after(task, "VM", "N"), several_after((fine, task), 2, str)):
         assert brief.rating.value == "good"
         assert "Clients didn't notice" in brief.text
 
@@ -117,7 +117,7 @@ def test_loss_in_another_run_of_the_forecast_still_warns() -> None:
     forecast = judged_on(
         Cluster(streaming_record()), forecast_of(live_task(), connections_lost=3), Script(live_task()).ended_task()
     )
-    assert verdict_before(forecast, LIVE, "VM", "N").rating.value == "warning"
+    assert brief_before(forecast, LIVE, "VM", "N").rating.value == "warning"
 
 
 def test_result_that_matches_the_forecast_is_within_range_on_every_line() -> None:

@@ -8,7 +8,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.features.health.tab import badge_of
-from hvgui.gui.features.overview.verdicts import ClusterVerdict, assess, more_text, not_shown, with_findings
+from hvgui.gui.features.overview.status_items import StatusItem, assess, more_text, not_shown, with_findings
 from hvgui.gui.model.labels.states import part_of
 from hvgui.lab.health.check import first_look
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport
@@ -21,13 +21,13 @@ def test_shown_and_further_findings_add_up_to_those_of_health() -> None:
     findings = tuple(HealthFinding(level.value, level, level.value, "", (), HealthFix("")) for level in HealthSeverity)
     report = HealthReport("TEST", 0, findings, (), is_complete=True)
     assessed = (
-        ClusterVerdict(Rating.WARNING, "Can't sustain a node failure", "", aspect=Aspect.N_MINUS_1),
-        ClusterVerdict(Rating.GOOD, "3 of 3 votes", "", aspect=Aspect.QUORUM),
+        StatusItem(Rating.WARNING, "Can't sustain a node failure", "", aspect=Aspect.N_MINUS_1),
+        StatusItem(Rating.GOOD, "3 of 3 votes", "", aspect=Aspect.QUORUM),
     )
-    verdicts = with_findings(assessed, report)
-    assert more_text(verdicts, 1, report) == "2 more findings"
-    assert more_text(verdicts, 0, report) == "3 findings", "none is shown that they would be more than"
-    listed = [verdict.text for verdict in not_shown(verdicts, 1, report)]
+    items = with_findings(assessed, report)
+    assert more_text(items, 1, report) == "2 more findings"
+    assert more_text(items, 0, report) == "3 findings", "none is shown that they would be more than"
+    listed = [item.text for item in not_shown(items, 1, report)]
     assert listed == ["warning", "info", "Can't sustain a node failure", "3 of 3 votes"]
     assert more_text(assessed, 1, None) == "1 more"
 
@@ -42,16 +42,16 @@ def test_trouble_in_the_line_is_the_top_of_fix_first_and_the_badge_counts_it(nam
         lab.run(minutes=20)
     report = first_look(lab.world.cluster)
     line = with_findings(assess(lab.world.cluster, None), report, is_current=True)
-    trouble = [verdict for verdict in line if verdict.tone in (Rating.BAD, Rating.WARNING) and verdict.tab != "health"]
+    trouble = [item for item in line if item.tone in (Rating.BAD, Rating.WARNING) and item.tab != "health"]
     rows = [finding for finding in report.open_findings if finding.severity.rating.is_trouble]
-    assert [(verdict.finding, verdict.tone) for verdict in trouble] == [
+    assert [(item.finding, item.tone) for item in trouble] == [
         (finding.key, finding.severity.rating) for finding in rows
     ]
     badge = badge_of(report)
-    assert badge.number == sum(verdict.tone == badge.tone for verdict in trouble)
+    assert badge.number == sum(item.tone == badge.tone for item in trouble)
     assert report.counts_text.startswith(f"{badge.number} ")
     lacks_capacity = report.node_failure is not None and report.node_failure.rating is Rating.BAD
-    assert lacks_capacity == any(report.node_failure.title in verdict.text for verdict in trouble)
+    assert lacks_capacity == any(report.node_failure.title in item.text for item in trouble)
 
 
 def test_size_just_below_the_next_unit_has_the_unit_of_its_part() -> None:

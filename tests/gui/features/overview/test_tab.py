@@ -20,8 +20,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.gui.cards.card_style import FIRST_CATEGORY, NO_SHADE
 from hvgui.gui.cards.shading import TileColoring, shades_of
 from hvgui.gui.features.overview.drops import plan_drop
+from hvgui.gui.features.overview.status_items import assess, with_findings
 from hvgui.gui.features.overview.tab import OverviewTab
-from hvgui.gui.features.overview.verdicts import assess, with_findings
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.lab.health.check import check_health, first_look
@@ -82,11 +82,11 @@ def test_the_filter_of_the_tree_dims_other_tiles(window: MainWindow, tab: Overvi
 @pytest.mark.thorough
 def test_a_verdict_gives_its_reason_and_leads_to_its_tab(qtbot: QtBot, window: MainWindow, tab: OverviewTab) -> None:
     assert window.panes is not None
-    verdicts = window.panes.page.status_line.verdicts
+    item_row = window.panes.page.status_line.item_row
     window.panes.cluster_view.health.stop()  # Its findings would come first in the line.
-    qtbot.waitUntil(lambda: window.context.required_bridge.tick() or not verdicts.is_stale, timeout=20_000)
-    votes = verdicts.buttons[1]
-    verdicts.renew(is_stale=True)
+    qtbot.waitUntil(lambda: window.context.required_bridge.tick() or not item_row.is_stale, timeout=20_000)
+    votes = item_row.buttons[1]
+    item_row.renew(is_stale=True)
     assert votes.accessibleName() == "3 of 3 votes (out of date)"
     qtbot.mouseClick(votes, Qt.MouseButton.LeftButton)
     menu = QApplication.activePopupWidget()

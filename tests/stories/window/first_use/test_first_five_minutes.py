@@ -40,7 +40,7 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     assert "**Migrate a VM**" in page
     user.clicks("try migrate")
     dialog = user.sees(MigrateDialog)
-    user.until(lambda: dialog.verdict.property("tone") == "good")
+    user.until(lambda: dialog.banner.property("tone") == "good")
     user.clicks("apply", dialog)
     user.until(lambda: strip.tried == {"migrate"} and user.vm("FILE01").task is not None)
     user.clicks("skip ahead", dialog)
@@ -115,14 +115,14 @@ def test_dynamic_memory_and_import_have_something_to_show_at_the_first_try(newco
 
     run_command(user.app, "file.import-vm")
     dialog = user.sees(ImportDialog)
-    user.reads(dialog.verdict.words.text, "will run on")
-    assert dialog.verdict.words.text().count(". ") == 0
+    user.reads(dialog.banner.words.text, "will run on")
+    assert dialog.banner.words.text().count(". ") == 0
     assert dialog.buttons.skip.isHidden()
     user.until(lambda: dialog.job.forecast.is_current and dialog.buttons.main.isEnabled())
     user.clicks("apply", dialog)
     user.until(lambda: dialog.job.parts[0].task is not None)
     user.clicks("skip ahead", dialog)
-    user.reads(dialog.verdict.words.text, "started on")
+    user.reads(dialog.banner.words.text, "started on")
     user.until(dialog.buttons.skip.isHidden)
     assert len({vm.guid for vm in user.cluster.vms.values()}) == 81
     assert recent_sources() == []

@@ -118,7 +118,7 @@ def test_node_has_its_verdict_on_its_first_tab_and_roles_finds_the_vms(newcomer:
     user.until(lambda: line.status.tone is not Rating.UNKNOWN)
     assert "NODE1" in line.status.text
     select_object(user.app, Ref(Kind.CLUSTER))
-    assert line.verdicts.isVisible()
+    assert line.item_row.isVisible()
 
     run_command(user.app, "edit.palette")
     typed = user.sees(CommandPalette).findChild(QLineEdit)

@@ -193,7 +193,7 @@ def _takes_checkpoint(qtbot, furnished):
     headline, rating = _answer(dialog)
     assert (headline.startswith("VM00 would pause after about "), rating) == (True, Rating.BAD)
     assert dialog.answer.brief.outcome == "Volume1 runs out of space."
-    assert dialog.verdict.remedy_button.text() == "Extend Volume1..."
+    assert dialog.banner.remedy_button.text() == "Extend Volume1..."
     assert dialog.buttons.main.text().endswith(" anyway")
     dialog.buttons.main.click()
     qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)

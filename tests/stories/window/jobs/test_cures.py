@@ -82,7 +82,7 @@ def test_older_processor_is_refused_cured_and_migrated(qtbot, furnished):
     assert [row.names[0] for row in rows] == ["AES", "PCLMULQDQ", "SSSE3", "The basic set"]
     assert [row.is_obstacle for row in rows] == [True, True, False, False]
     assert rows[0].cells == (Support.PRESENT, Support.PRESENT, Support.MISSING, Support.HIDDEN)
-    _follow_cure(qtbot, app, dialog, dialog.verdict.remedy_button, "Turn it on and restart VM00...")
+    _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Turn it on and restart VM00...")
     _run(qtbot, dialog)
     assert dialog.job.kind is TaskKind.LIVE_MIGRATION
     assert app.bridge.cluster.vms[VM].owner == 1
@@ -95,7 +95,7 @@ def test_other_manufacturer_has_one_row_and_moves_with_a_restart(qtbot, furnishe
     _wait_for(qtbot, dialog, "can't keep running on AMD")
     (row,) = dialog.refusal.features.comparison.rows
     assert row.cells == ("Intel", "Intel", "AMD", "still Intel")
-    dialog.verdict.remedy_button.click()
+    dialog.banner.remedy_button.click()
     _run(qtbot, dialog)
     assert app.bridge.cluster.vms[VM].booted_vendor == "AMD"
 
@@ -141,7 +141,7 @@ def test_migration_without_memory_has_a_bar_for_each_node_and_makes_room(qtbot, 
     dialog = visible_widget(app, JobDialog)
     _wait_for(qtbot, dialog, "NODE2 has too little memory")
     assert dialog.refusal.bars.candidates == [("NODE2", 16 * GIB, 6 * GIB), ("NODE3", 16 * GIB, 10 * GIB)]
-    _follow_cure(qtbot, app, dialog, dialog.verdict.remedy_button, "Migrate VM01 to NODE1 first...")
+    _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Migrate VM01 to NODE1 first...")
 
 
 @pytest.mark.thorough
@@ -152,8 +152,8 @@ def test_node_that_is_too_small_gets_enough_memory_and_leads_back(qtbot, furnish
     app = furnished(replace(record, nodes=(source, replace(target, memory_bytes=8 * GIB))))
     dialog = _open(app, MIGRATE)
     _wait_for(qtbot, dialog, "NODE2 has too little memory")
-    assert dialog.verdict.remedy_button.text() == "Add memory to NODE2..."
-    dialog.verdict.remedy_button.click()
+    assert dialog.banner.remedy_button.text() == "Add memory to NODE2..."
+    dialog.banner.remedy_button.click()
 
     save = visible_widget(app, SettingsWindow).buttons.main
     qtbot.waitUntil(save.isEnabled)
@@ -189,7 +189,7 @@ def test_more_memory_than_the_node_has_moves_the_vm_or_takes_less(qtbot, furnish
     _wait_for(qtbot, dialog, "NODE1 has too little memory")
     assert [bar.missing_bytes for bar in dialog.refusal.bars.candidates] == [6 * GIB, -14 * GIB]
     assert dialog.refusal.other_link.text() == "Or: Use 10 GB"
-    _follow_cure(qtbot, app, dialog, dialog.verdict.remedy_button, "Migrate VM00 to NODE2 first...")
+    _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Migrate VM00 to NODE2 first...")
     assert dialog.form.startup.value == 16 * GIB
 
 
@@ -213,7 +213,7 @@ def test_copy_that_does_not_fit_extends_its_volume(qtbot, furnished):
     dialog.form["copy count"].value = 3
     _wait_for(qtbot, dialog, "Volume1 has too little space")
     qtbot.waitUntil(lambda: dialog.refusal.bars.candidates == [("Volume1", 3 * 604 * GIB, 420 * GIB)])
-    _follow_cure(qtbot, app, dialog, dialog.verdict.remedy_button, "Extend Volume1...")
+    _follow_cure(qtbot, app, dialog, dialog.banner.remedy_button, "Extend Volume1...")
 
 
 @pytest.mark.thorough
@@ -226,5 +226,5 @@ def test_other_refusal_dims_the_usual_picture_until_it_is_cured(qtbot, furnished
     assert dialog.refusal.veil.isVisible()
     assert dialog.graphs.route.isVisible()
     assert dialog.refusal.veil.size() == dialog.graphs.size()
-    dialog.verdict.remedy_button.click()
+    dialog.banner.remedy_button.click()
     qtbot.waitUntil(dialog.refusal.veil.isHidden)

@@ -130,7 +130,7 @@ def test_no_command_calls_an_unmonitored_vm_critical(qtbot, furnished, grove):
     app.session.set_speed(60.0)
     qtbot.waitUntil(lambda: cell_text(app.window.panes.cluster_view, vm_ref(vm.id), 1) == "Unmonitored")
     checker = AvailabilityChecker(app.window.context.about((vm_ref(vm.id),)), app.window)
-    reasons = {name: checker.verdict(command).reason for name, command in BY_ID.items() if name.startswith("vm.")}
+    reasons = {name: checker.availability(command).reason for name, command in BY_ID.items() if name.startswith("vm.")}
     assert "is unmonitored. Wait until" in reasons["vm.shut-down"]
     assert not [reason for reason in reasons.values() if "critical" in reason]
 

@@ -308,7 +308,7 @@ class JobUser:
         """Return where the answer box and the buttons of the bottom row are."""
         dialog = self.dialog
         dialog.grab(QRect(0, 0, 1, 1))  # This lays it out.
-        widgets = (dialog.verdict, *dialog.buttons.findChildren(QPushButton))
+        widgets = (dialog.banner, *dialog.buttons.findChildren(QPushButton))
         return {widget: (widget.mapTo(dialog, QPoint()), widget.size()) for widget in widgets if widget.isVisible()}
 
 
@@ -524,7 +524,7 @@ def test_answer_of_every_job_fits_a_laptop(qtbot, furnished, monkeypatch, scheme
 
 
 def _assert_answer_fits(qtbot, dialog, name):
-    band = dialog.verdict
+    band = dialog.banner
     qtbot.waitUntil(lambda: not dialog.job.draft.is_checking and not dialog.job.forecast.is_coming)
     dialog.redraw()
     assert not cut_texts(band), name

@@ -45,6 +45,6 @@ def test_migration_that_costs_n_minus_1_says_so_in_its_second_line(qtbot: QtBot,
     right_click(qtbot, app, vm_ref(cluster_of(app).vms_on(NodeId(1))[0]), "Live migrate...")
     dialog = visible_widget(app, MigrateDialog)
     qtbot.waitUntil(lambda: "won't sustain a node failure: if NODE1 fails" in dialog.answer.brief.outcome)
-    assert dialog.verdict.property("tone") == "good"
+    assert dialog.banner.property("tone") == "good"
     assert dialog.answer.brief.details[-1].lines[0].startswith("Assumed: ")
     dialog.reject()

@@ -121,7 +121,7 @@ def _forecast(job: MigrateJob) -> Brief:
     vm = vm_name(job.cluster, request.vm)
     node = node_name(job.cluster, request.to)
     forecast = replace(forecast, time_range=job.time_range)
-    return sentences.verdict_before(
+    return sentences.brief_before(
         forecast,
         job.kind,
         vm,
@@ -224,7 +224,7 @@ def _of_one_sent(job: MigrateJob) -> Brief:
     node = node_name(job.cluster, task.target)
     is_counted = counts_clients(job.cluster, (task.vm,))
     if job.phase.is_over:
-        brief = sentences.verdict_after(task, part.vm_name, node, is_counted=is_counted)
+        brief = sentences.brief_after(task, part.vm_name, node, is_counted=is_counted)
         # A pass more or less is no news if nobody has noticed. The details have it.
         if brief.rating is not Rating.GOOD and any(figure.inside is False for figure in figures_of(job)):
             outside = tr("The result is outside the range of the forecast.")
@@ -237,7 +237,7 @@ def _of_one_sent(job: MigrateJob) -> Brief:
     now_ns = job.bridge.time_ns
     end_ns = job_clock_of(job.bridge).end_ns([task.id]) or scene.end_ns(now_ns) or now_ns
     forecast = judged_on(job.cluster, None, scene.expected)
-    brief = sentences.verdict_during(task, forecast, part.vm_name, node, is_counted=is_counted)
+    brief = sentences.brief_during(task, forecast, part.vm_name, node, is_counted=is_counted)
     if forecast.result != "succeeded":
         return brief
     others = brief.figures

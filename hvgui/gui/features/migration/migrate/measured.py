@@ -105,9 +105,9 @@ class MeasuredMigration:
     def brief(self) -> Brief:
         """Return one sentence, with what wasn't measured or forecast below it."""
         notes = [Remark(Rating.IN_PROGRESS, note) for note in self._notes()]
-        return extended(self._verdict(), notes)
+        return extended(self._headline(), notes)
 
-    def _verdict(self) -> Brief:
+    def _headline(self) -> Brief:
         if self.is_source_silent:
             return Brief(tr("{source} doesn't answer, so it isn't known how far the migration has got.", **self._names))
         if not self.is_over:

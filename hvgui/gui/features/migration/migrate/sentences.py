@@ -71,7 +71,7 @@ def rating_of(task: Task) -> Rating:
 # One VM
 
 
-def verdict_before(
+def brief_before(
     forecast: Forecast,
     kind: TaskKind,
     vm: str,
@@ -121,9 +121,9 @@ def step_headline(task: Task, vm: str, node: str) -> str:
     return tr(template, vm=vm, node=node, number=task.pass_number)
 
 
-def verdict_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_counted: bool = True) -> Brief:
+def brief_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_counted: bool = True) -> Brief:
     """Describe the present step, and whether clients will notice. Its only figure is the blackout."""
-    answer = verdict_before(forecast, task.kind, vm, node, is_counted=is_counted)
+    answer = brief_before(forecast, task.kind, vm, node, is_counted=is_counted)
     if forecast.result != "succeeded":
         return answer
     step = step_headline(task, vm, node)
@@ -133,7 +133,7 @@ def verdict_during(task: Task, forecast: Forecast, vm: str, node: str, *, is_cou
     return Brief(step, Rating.IN_PROGRESS, outcome=as_sentence(answer.sentence) if figures else "", figures=figures)
 
 
-def verdict_after(task: Task, vm: str, node: str, *, is_counted: bool = True) -> Brief:
+def brief_after(task: Task, vm: str, node: str, *, is_counted: bool = True) -> Brief:
     """Describe what happened."""
     result = task.result
     if task.state is not TaskState.SUCCEEDED or result is None:

@@ -8,7 +8,7 @@ from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.cards.panels import PageGround
-from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.commands import COMMANDS, DISK_COMMANDS
@@ -44,7 +44,7 @@ class DisksTab(PageGround):
             return
         for command, button in self._buttons.items():
             about = self._context_of(command, context, vm)
-            availability = verdict(command, about)
+            availability = availability_of(command, about)
             button.setEnabled(availability.enabled)
             if about.refs:
                 button.setToolTip(availability.reason or tr(command.explanation))

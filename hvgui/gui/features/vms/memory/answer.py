@@ -18,16 +18,16 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
 from hvgui.gui.features.vms.memory.figures import large_figures, more_figures
 from hvgui.gui.features.vms.memory.job import MemoryJob
-from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
-from hvgui.gui.features.vms.memory.squeeze import rivals_of
-from hvgui.gui.features.vms.memory.verdict import (
+from hvgui.gui.features.vms.memory.judge import (
     AT_MAXIMUM,
     NODE_IS_FULL,
     MemoryJudge,
-    MemoryVerdict,
+    MemoryRemark,
     doubt_on,
     seriousness,
 )
+from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
+from hvgui.gui.features.vms.memory.squeeze import rivals_of
 from hvgui.gui.jobs.answers import RATINGS_OF_ENDS, end_text, with_explanations
 from hvgui.gui.jobs.figures import time_figures
 from hvgui.gui.jobs.phase import JobPhase
@@ -85,17 +85,17 @@ def _while_drafting(outlook: MemoryOutlook) -> Brief:
 
 def _in_few_words(outlook: MemoryOutlook, warnings: list[Remark], news: str) -> Brief:
     """Return the answer with one quiet line, and the rest behind a link. `news` is told before a good reason."""
-    verdicts = _verdicts(outlook)
-    brief = _with_all_remarks(outlook, verdicts, warnings)
+    judgments = _judgments(outlook)
+    brief = _with_all_remarks(outlook, judgments, warnings)
     lines = [brief.outcome]
-    for verdict in verdicts.values():
-        if not isinstance(verdict, MemoryVerdict):
+    for judgment in judgments.values():
+        if not isinstance(judgment, MemoryRemark):
             continue
-        if brief.sentence == verdict.text:
-            lines = [*verdict.lines[1:], *lines]
-            brief = replace(brief, sentence=verdict.lines[0])
-        elif brief.outcome == as_sentence(verdict.text):
-            lines[-1:] = map(as_sentence, verdict.lines)
+        if brief.sentence == judgment.text:
+            lines = [*judgment.lines[1:], *lines]
+            brief = replace(brief, sentence=judgment.lines[0])
+        elif brief.outcome == as_sentence(judgment.text):
+            lines[-1:] = map(as_sentence, judgment.lines)
     if brief.rating.is_trouble:
         # Its reason or its cure stays in sight.
         _, cure = replace(brief, outcome="").headline_and_quiet_line
@@ -122,8 +122,8 @@ def _new_maximum_above_node(outlook: MemoryOutlook) -> str:
 
 def _led_by_restart(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
     """The interruption is certain, so it comes before any warning. Only a change that fails is worse."""
-    verdicts = _verdicts(outlook)
-    brief = _with_all_remarks(outlook, verdicts, warnings)
+    judgments = _judgments(outlook)
+    brief = _with_all_remarks(outlook, judgments, warnings)
     headline, effect = _restart_lines(outlook)
     if _restart_fails(outlook):
         return replace(brief, outcome=f"{as_sentence(headline)} {effect}".strip())
@@ -146,17 +146,17 @@ def _restart_fails(outlook: MemoryOutlook) -> bool:
     return bool(blockers(preview.refusals)) or any(task.state is TaskState.FAILED for task in preview.tasks)
 
 
-def _verdicts(outlook: MemoryOutlook) -> dict[VmId, Remark]:
-    return {vm.id: _verdict_on(outlook, vm) for vm in outlook.judged_vms}
+def _judgments(outlook: MemoryOutlook) -> dict[VmId, Remark]:
+    return {vm.id: _judgment_on(outlook, vm) for vm in outlook.judged_vms}
 
 
-def _with_all_remarks(outlook: MemoryOutlook, verdicts: dict[VmId, Remark], warnings: list[Remark]) -> Brief:
+def _with_all_remarks(outlook: MemoryOutlook, judgments: dict[VmId, Remark], warnings: list[Remark]) -> Brief:
     """Return whether the VMs get what they need, together with the warnings of their checks."""
-    lead = verdicts[outlook.shown_vm.id]
-    reasons = [verdict for verdict in verdicts.values() if verdict.rating.is_trouble]
+    lead = judgments[outlook.shown_vm.id]
+    reasons = [judgment for judgment in judgments.values() if judgment.rating.is_trouble]
     reasons += warnings
-    if len(verdicts) == 1 and lead.rating is Rating.IN_PROGRESS:
-        # The verdict would only say the same in other words.
+    if len(judgments) == 1 and lead.rating is Rating.IN_PROGRESS:
+        # The judgment would only say the same in other words.
         lead = next((warning for warning in warnings if warning.code in _NOT_ADJUSTED_CODES), lead)
     details = [more_figures(outlook)]
     preview = outlook.forecast.preview
@@ -187,7 +187,7 @@ def _takes_memory_back(outlook: MemoryOutlook) -> bool:
     return False
 
 
-def _verdict_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
+def _judgment_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
     forecast = outlook.forecast
     if why := outlook.why_unknown(vm):
         return Remark(Rating.WARNING, why)
@@ -205,7 +205,7 @@ def _verdict_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
         is_hypothetical=outlook.is_hypothetical,
         sees_balloon=not outlook.is_measured,
     )
-    return judge.verdict()
+    return judge.remark()
 
 
 def _doubts(outlook: MemoryOutlook) -> Iterator[Remark]:
@@ -271,7 +271,7 @@ def remedy_for_shortage(outlook: MemoryOutlook, code: str) -> Fix | None:
     if code not in (AT_MAXIMUM, NODE_IS_FULL):
         return None
     candidates = [outlook.shown_vm, *outlook.judged_vms]
-    worst_vm = max(candidates, key=lambda vm: seriousness(_verdict_on(outlook, vm)))
+    worst_vm = max(candidates, key=lambda vm: seriousness(_judgment_on(outlook, vm)))
     if code == AT_MAXIMUM:
         return _higher_maximum(outlook, worst_vm)
     return _higher_weight(outlook, worst_vm)

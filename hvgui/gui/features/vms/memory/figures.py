@@ -12,8 +12,8 @@ from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic, memory_status, pressure, target_bytes
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.gui.features.vms.memory.judge import static_need_bytes
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, DEMAND, MemoryOutlook
-from hvgui.gui.features.vms.memory.verdict import static_need_bytes
 from hvgui.gui.model.labels.states import MEMORY_STATES
 from hvgui.gui.model.labels.vms import shows_unmonitored
 from hvgui.gui.style.translate import tr

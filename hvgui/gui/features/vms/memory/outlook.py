@@ -81,7 +81,7 @@ class MemoryOutlook:
 
     @property
     def judged_vms(self) -> list[VirtualMachine]:
-        """The VMs that get a verdict."""
+        """The VMs that are judged."""
         records = self.cluster.vms
         existing = (records[vm] for vm in self.vms if vm in records)
         return list(islice(existing, MAX_JUDGED_VMS))

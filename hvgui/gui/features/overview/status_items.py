@@ -1,4 +1,4 @@
-"""Which verdicts the cluster's status line shows, and in which order.
+"""Which items the cluster's status line shows, and in which order.
 
 They come from two sources: the quick assessment of this very moment, and the findings of Health, which take longer.
 Whatever is red or amber in the line is one row of Fix first, in the same order, so that Health's badge counts both.
@@ -51,8 +51,8 @@ _FOLLOW_FROM_ABSENCE = (Aspect.N_MINUS_1, Aspect.QUORUM, Aspect.UNAVAILABLE)
 _JOINER = " · "
 
 
-class ClusterVerdict(msgspec.Struct, frozen=True):
-    """One finding."""
+class StatusItem(msgspec.Struct, frozen=True):
+    """One item of the line: a statement of the assessment, or a finding of Health."""
 
     tone: Rating
     text: str
@@ -70,51 +70,51 @@ class ClusterVerdict(msgspec.Struct, frozen=True):
 
 
 def with_findings(
-    assessed: Sequence[ClusterVerdict], report: HealthReport | None, *, is_current: bool = False
-) -> tuple[ClusterVerdict, ...]:
-    """Return the serious findings of Health, with good news and with the verdicts on this very moment.
+    assessed: Sequence[StatusItem], report: HealthReport | None, *, is_current: bool = False
+) -> tuple[StatusItem, ...]:
+    """Return the serious findings of Health, with good news and with the items on this very moment.
 
     Those follow the clock more closely than a health check. Each goes with its row, unless Health has none yet.
-    `is_current`: nothing has changed since the report, so its simulations can settle a verdict.
+    `is_current`: nothing has changed since the report, so its simulations can settle an item.
     """
     if report is None:
         return tuple(assessed)
     if is_current:
-        assessed = [_settled(verdict, report) for verdict in assessed]
+        assessed = [_settled(item, report) for item in assessed]
     findings = [finding for finding in report.open_findings if not _is_over(finding, assessed)]
     rows = {finding.key: _of_row(finding, assessed) for finding in findings}
     others = []
-    for verdict in assessed:
-        is_trouble = verdict.tone.is_trouble
-        if any(_stands_for(verdict, finding) for finding in findings):
+    for item in assessed:
+        is_trouble = item.tone.is_trouble
+        if any(_stands_for(item, finding) for finding in findings):
             continue
-        if is_trouble and verdict.aspect not in _LIVE_ASPECTS:
+        if is_trouble and item.aspect not in _LIVE_ASPECTS:
             continue
-        cause = _cause_of(verdict, findings) if is_trouble else None
+        cause = _cause_of(item, findings) if is_trouble else None
         if cause is None:
-            others.append(verdict)
-        elif cause.kind not in _KINDS_OF_SHORTAGE or verdict.tone is Rating.BAD:
-            rows[cause.key] = _with_consequence(rows[cause.key], verdict)
+            others.append(item)
+        elif cause.kind not in _KINDS_OF_SHORTAGE or item.tone is Rating.BAD:
+            rows[cause.key] = _with_consequence(rows[cause.key], item)
     shown_rows = [row for row in rows.values() if row.aspect is not None or row.tone.is_trouble]
     return tuple(sorted((*_about_real_cluster(report), *others, *shown_rows), key=_place_in_line))
 
 
-def _of_row(finding: HealthFinding, assessed: Sequence[ClusterVerdict]) -> ClusterVerdict:
-    """Return a finding in the words of this very moment, if one verdict says the same."""
-    own = [verdict for verdict in assessed if _stands_for(verdict, finding)]
+def _of_row(finding: HealthFinding, assessed: Sequence[StatusItem]) -> StatusItem:
+    """Return a finding in the words of this very moment, if one item says the same."""
+    own = [item for item in assessed if _stands_for(item, finding)]
     if len(own) == 1:
         return replace(own[0], finding=finding.key)
     return _of_finding(finding)
 
 
-def _cause_of(verdict: ClusterVerdict, findings: Sequence[HealthFinding]) -> HealthFinding | None:
-    """Return the finding that a verdict without one of its own follows from. It is at least as serious."""
-    if verdict.aspect not in _FOLLOW_FROM_ABSENCE:
+def _cause_of(item: StatusItem, findings: Sequence[HealthFinding]) -> HealthFinding | None:
+    """Return the finding that an item without one of its own follows from. It is at least as serious."""
+    if item.aspect not in _FOLLOW_FROM_ABSENCE:
         return None
-    serious = [finding for finding in findings if finding.severity.rating.rank >= verdict.tone.rank]
+    serious = [finding for finding in findings if finding.severity.rating.rank >= item.tone.rank]
     causes = [finding for finding in serious if finding.kind in _KINDS_OF_ABSENCE]
-    if verdict.aspect is Aspect.N_MINUS_1:
-        alike = [finding for finding in serious if finding.severity.rating is verdict.tone]
+    if item.aspect is Aspect.N_MINUS_1:
+        alike = [finding for finding in serious if finding.severity.rating is item.tone]
         causes += [finding for finding in alike if finding.kind in _KINDS_OF_SHORTAGE]
         causes += [finding for finding in alike if _spoils_failover(finding)]
     return next(iter(causes), None)
@@ -125,35 +125,35 @@ def _spoils_failover(finding: HealthFinding) -> bool:
     return changes_answer and finding.urgency is Urgency.ON_FAILURE
 
 
-def _with_consequence(row: ClusterVerdict, verdict: ClusterVerdict) -> ClusterVerdict:
-    """Add a verdict to the row of its cause. Only the first is named, because the line is short."""
+def _with_consequence(row: StatusItem, item: StatusItem) -> StatusItem:
+    """Add an item to the row of its cause. Only the first is named, because the line is short."""
     text = row.text
     if _JOINER not in text:
-        text = f"{text}{_JOINER}{verdict.text}"
-    return replace(row, text=text, why=f"{row.why} {verdict.why}")
+        text = f"{text}{_JOINER}{item.text}"
+    return replace(row, text=text, why=f"{row.why} {item.why}")
 
 
-def _is_over(finding: HealthFinding, assessed: Sequence[ClusterVerdict]) -> bool:
+def _is_over(finding: HealthFinding, assessed: Sequence[StatusItem]) -> bool:
     """Return whether a finding on a node's state is obsolete. That state changes faster than Health checks it."""
     if not assessed or finding.kind != _LIVE_ASPECTS[Aspect.NODE_STATE]:
         return False
-    return not any(_stands_for(verdict, finding) for verdict in assessed)
+    return not any(_stands_for(item, finding) for item in assessed)
 
 
-def _place_in_line(verdict: ClusterVerdict) -> int:
-    """Return a verdict's rank. Not knowing whether a node can fail matters as much as a warning."""
-    is_doubt = verdict.aspect is Aspect.N_MINUS_1 and verdict.tone is Rating.UNKNOWN
-    return _ORDER.index(Rating.WARNING if is_doubt else verdict.tone)
+def _place_in_line(item: StatusItem) -> int:
+    """Return an item's rank. Not knowing whether a node can fail matters as much as a warning."""
+    is_doubt = item.aspect is Aspect.N_MINUS_1 and item.tone is Rating.UNKNOWN
+    return _ORDER.index(Rating.WARNING if is_doubt else item.tone)
 
 
-def _settled(verdict: ClusterVerdict, report: HealthReport) -> ClusterVerdict:
+def _settled(item: StatusItem, report: HealthReport) -> StatusItem:
     simulated = report.node_failure
-    if not verdict.needs_simulation or simulated is None:
-        return verdict
-    return replace(verdict, tone=simulated.rating, text=simulated.title, why=simulated.sentence)
+    if not item.needs_simulation or simulated is None:
+        return item
+    return replace(item, tone=simulated.rating, text=simulated.title, why=simulated.sentence)
 
 
-def _about_real_cluster(report: HealthReport) -> tuple[ClusterVerdict, ...]:
+def _about_real_cluster(report: HealthReport) -> tuple[StatusItem, ...]:
     """Return the reminder that the real cluster is worse than the lab, if it is."""
     serious = [finding for finding in report.only_in_lab if finding.severity.rating.is_trouble]
     if not serious:
@@ -161,52 +161,48 @@ def _about_real_cluster(report: HealthReport) -> tuple[ClusterVerdict, ...]:
     text = counted(
         len(serious), "{count} finding only in the real cluster", "{count} findings only in the real cluster"
     )
-    return (ClusterVerdict(serious[0].severity.rating, text, report.about_real_cluster, tab="health"),)
+    return (StatusItem(serious[0].severity.rating, text, report.about_real_cluster, tab="health"),)
 
 
-def _of_finding(finding: HealthFinding) -> ClusterVerdict:
-    return ClusterVerdict(finding.severity.rating, finding.title, finding.consequence, finding=finding.key)
+def _of_finding(finding: HealthFinding) -> StatusItem:
+    return StatusItem(finding.severity.rating, finding.title, finding.consequence, finding=finding.key)
 
 
-def not_shown(
-    verdicts: Sequence[ClusterVerdict], shown_count: int, report: HealthReport | None
-) -> list[ClusterVerdict]:
-    """Return what the line leaves out: first the findings of Health, also the smaller ones, then the other verdicts."""
-    known = {verdict.finding for verdict in verdicts}
+def not_shown(items: Sequence[StatusItem], shown_count: int, report: HealthReport | None) -> list[StatusItem]:
+    """Return what the line leaves out: first the findings of Health, also the smaller ones, then the other items."""
+    known = {item.finding for item in items}
     smaller = [_of_finding(finding) for finding in (report.open_findings if report else ()) if finding.key not in known]
-    return sorted((*verdicts[shown_count:], *smaller), key=lambda verdict: not verdict.finding)
+    return sorted((*items[shown_count:], *smaller), key=lambda item: not item.finding)
 
 
-def more_text(verdicts: Sequence[ClusterVerdict], shown_count: int, report: HealthReport | None) -> str:
+def more_text(items: Sequence[StatusItem], shown_count: int, report: HealthReport | None) -> str:
     """Return how much the line leaves out. Good news isn't counted with findings, so that they add up to Health's."""
-    rest = not_shown(verdicts, shown_count, report)
+    rest = not_shown(items, shown_count, report)
     keys = {finding.key for finding in (report.open_findings if report else ())}
-    if findings := sum(verdict.finding in keys for verdict in rest):
+    if findings := sum(item.finding in keys for item in rest):
         if findings == len(keys):
             return counted(findings, "{count} finding", "{count} findings")
         return counted(findings, "{count} more finding", "{count} more findings")
     return counted(len(rest), "{count} more", "{count} more")
 
 
-def _stands_for(verdict: ClusterVerdict, finding: HealthFinding) -> bool:
-    if verdict.aspect is None or verdict.tone is Rating.GOOD:
+def _stands_for(item: StatusItem, finding: HealthFinding) -> bool:
+    if item.aspect is None or item.tone is Rating.GOOD:
         return False
-    if _LIVE_ASPECTS.get(verdict.aspect) not in (finding.kind, finding.key):
+    if _LIVE_ASPECTS.get(item.aspect) not in (finding.kind, finding.key):
         return False
-    return verdict.ref.kind is not Kind.NODE or any(subject.id == verdict.ref.node for subject in finding.objects)
+    return item.ref.kind is not Kind.NODE or any(subject.id == item.ref.node for subject in finding.objects)
 
 
-def assess(
-    cluster: Cluster, sample: MetricsSample | None, give_way: GiveWay = lambda: None
-) -> tuple[ClusterVerdict, ...]:
-    """Return the verdicts, the most serious first. Any thread may call it with a copy."""
+def assess(cluster: Cluster, sample: MetricsSample | None, give_way: GiveWay = lambda: None) -> tuple[StatusItem, ...]:
+    """Return the items, the most serious first. Any thread may call it with a copy."""
     verdicts = FailureVerdicts(cluster)
     of_nodes = []
     for verdict in verdicts.of_each(Failure((node,)) for node in verdicts.up if not cluster.is_standalone):
         of_nodes.append(verdict)
         give_way()
     result = assessment.assess(cluster, cpu_shares_of(cluster, sample), verdicts=verdicts, of_nodes=of_nodes)
-    return tuple(_verdict(cluster, statement, result) for statement in sorted(result.statements, key=_sort_key))
+    return tuple(_of_statement(cluster, statement, result) for statement in sorted(result.statements, key=_sort_key))
 
 
 def _sort_key(statement: Statement) -> tuple[int, int]:
@@ -215,14 +211,14 @@ def _sort_key(statement: Statement) -> tuple[int, int]:
     return _ORDER.index(statement.rating), aspect_rank
 
 
-def _verdict(cluster: Cluster, statement: Statement, result: Assessment) -> ClusterVerdict:
+def _of_statement(cluster: Cluster, statement: Statement, result: Assessment) -> StatusItem:
     text = statement.title
     why = statement.sentence
     ref = Ref(Kind.CLUSTER)
     if statement.node is not None and statement.aspect is not Aspect.QUORUM:
         ref = node_ref(statement.node)
         if statement.aspect is Aspect.NODE_STATE and statement.rating.is_trouble:
-            # The label is that of its card, and the tooltip has the finding.
+            # The label is that of its card, and the tooltip has the statement.
             text = tr("{name}: {state}", name=cluster.nodes[statement.node].name, state=look_of(cluster, ref).brief)
     elif statement.volume is not None:
         ref = Ref(Kind.VOLUME, statement.volume)
@@ -236,4 +232,4 @@ def _verdict(cluster: Cluster, statement: Statement, result: Assessment) -> Clus
     if statement.aspect is Aspect.N_MINUS_1 and result.node_failure and result.node_failure.reasons:
         is_open = ReasonCode(result.node_failure.reasons[0].code) in OF_RULE_ALONE
     tab = _TABS.get(statement.aspect, "")
-    return ClusterVerdict(statement.rating, text, why, ref, tab, aspect=statement.aspect, needs_simulation=is_open)
+    return StatusItem(statement.rating, text, why, ref, tab, aspect=statement.aspect, needs_simulation=is_open)

@@ -39,7 +39,7 @@ _SAME_SHARE = 0.06
 """Fluctuations in demand below this share are ignored."""
 
 
-class MemoryVerdict(Remark, frozen=True, gc=False):
+class MemoryRemark(Remark, frozen=True, gc=False):
     """A remark that can also lead an answer."""
 
     lines: tuple[str, ...] = ()
@@ -47,14 +47,14 @@ class MemoryVerdict(Remark, frozen=True, gc=False):
     starves: bool = False
     """Whether the VM lacks more than its buffer."""
 
-    def followed_by(self, line: str) -> MemoryVerdict:
-        """Return the verdict with one more sentence."""
+    def followed_by(self, line: str) -> MemoryRemark:
+        """Return the remark with one more sentence."""
         return replace(self, text=f"{as_sentence(self.text)} {line}", lines=(*self.lines, line))
 
 
 def seriousness(remark: Remark) -> tuple[int, bool]:
     """Return the key for finding the worst remark. All shortages have one color."""
-    return remark.rating.rank, isinstance(remark, MemoryVerdict) and remark.starves
+    return remark.rating.rank, isinstance(remark, MemoryRemark) and remark.starves
 
 
 @dataclass(frozen=True)
@@ -71,7 +71,7 @@ class _Limit:
     """Less than a VM wants, which it can't grow beyond. The forecast may end before it gets there."""
 
     size_bytes: float
-    verdict: MemoryVerdict
+    remark: MemoryRemark
     is_of_node: bool = False
 
 
@@ -86,7 +86,7 @@ class MemoryJudge:
     """Whether the path follows something that isn't applied yet, so that all of it is in the future."""
     sees_balloon: bool = True
 
-    def verdict(self) -> Remark:
+    def remark(self) -> Remark:
         """Return the sentence with its rating."""
         if not self.vm.assigned_bytes:
             return self._without_memory()
@@ -94,58 +94,56 @@ class MemoryJudge:
             return self._static()
         if why := why_it_stands(self.cluster, self.vm):
             return Remark(Rating.IN_PROGRESS, why)
-        verdict = self._held_back() or self._still_growing() or self._enough()
+        remark = self._held_back() or self._still_growing() or self._enough()
         if not self.path.moves_to:
-            return verdict
-        return verdict.followed_by(tr("Then it will migrate to {node}.", node=self.path.moves_to))
+            return remark
+        return remark.followed_by(tr("Then it will migrate to {node}.", node=self.path.moves_to))
 
-    def _verdict(self, rating: Rating, headline: str, reason: str = "", **values: str) -> MemoryVerdict:
+    def _remark(self, rating: Rating, headline: str, reason: str = "", **values: str) -> MemoryRemark:
         names = {"vm": self.vm.name, "node": self.cluster.nodes[self.vm.owner].name}
         headline = tr(headline, **names, **values)
-        verdict = MemoryVerdict(rating, headline, lines=(headline,))
+        remark = MemoryRemark(rating, headline, lines=(headline,))
         if not reason:
-            return verdict
+            return remark
         is_assumed = "{size}" in reason and rests_on_stand_in(self.cluster, self.vm, Input.VM_MEMORY)
-        return verdict.followed_by(marked(tr(reason, **names, **values), is_assumed))
+        return remark.followed_by(marked(tr(reason, **names, **values), is_assumed))
 
-    def _without_memory(self) -> MemoryVerdict:
+    def _without_memory(self) -> MemoryRemark:
         vm = self.vm
         if shows_unmonitored(self.cluster, vm):
             reason = "{node} is isolated, so its memory isn't known."
-            return self._verdict(Rating.WARNING, "{vm} is unmonitored", reason)
+            return self._remark(Rating.WARNING, "{vm} is unmonitored", reason)
         reason = "It has no memory now."
         if not vm.state.holds_memory and vm.memory_bytes == vm.memory.settings.startup_bytes:
             reason = "It will start with {size}."
         state = vm_state(vm).lower()
-        return self._verdict(
-            Rating.IN_PROGRESS, "{vm} is {state}", reason, state=state, size=size_text(vm.memory_bytes)
-        )
+        return self._remark(Rating.IN_PROGRESS, "{vm} is {state}", reason, state=state, size=size_text(vm.memory_bytes))
 
-    def _static(self) -> MemoryVerdict:
+    def _static(self) -> MemoryRemark:
         size_bytes = self.vm.memory.settings.startup_bytes
         is_resized = size_bytes != self.vm.assigned_bytes
         needed_bytes = static_need_bytes(self.vm)
         if is_starving(needed_bytes, size_bytes):
             size, demand = _compared(size_bytes, needed_bytes)
             headline = "{vm} will be short of memory" if is_resized else "{vm} is short of memory"
-            return self._verdict(
+            return self._remark(
                 SHORTAGE_RATING, headline, "It needs {demand} and gets {size}.", size=size, demand=demand
             )
         if is_resized:
             reason = "Its static memory will be {size}."
-            return self._verdict(Rating.GOOD, "{vm} will have enough", reason, size=size_text(size_bytes))
-        return self._verdict(Rating.IN_PROGRESS, "{vm} has static memory")
+            return self._remark(Rating.GOOD, "{vm} will have enough", reason, size=size_text(size_bytes))
+        return self._remark(Rating.IN_PROGRESS, "{vm} has static memory")
 
     # Too little
 
-    def _held_back(self) -> MemoryVerdict | None:
+    def _held_back(self) -> MemoryRemark | None:
         """Name the tightest limit, because raising another one wouldn't help."""
         shortage = self._worst_shortage()
         limits = [limit for limit in (self._file_limit(), self._node_limit()) if limit is not None]
         tightest = min(limits, key=lambda limit: limit.size_bytes, default=None)
         if shortage is not None and (tightest is None or self._is_tighter(shortage, tightest)):
             return self._short(shortage)
-        return None if tightest is None else tightest.verdict
+        return None if tightest is None else tightest.remark
 
     def _is_tighter(self, shortage: _Shortage, limit: _Limit) -> bool:
         """A full node is told as the forecast shows it, if nothing else would stop the VM sooner."""
@@ -169,9 +167,9 @@ class MemoryJudge:
             return None
         reason = "It can give {size} at most, for a demand of up to {demand}."
         size, demand = _compared(reachable_bytes, demand_bytes)
-        verdict = self._verdict(SHORTAGE_RATING, "{node} is too small for {vm}", reason, size=size, demand=demand)
-        verdict = replace(verdict, starves=is_starving(demand_bytes, reachable_bytes))
-        return _Limit(reachable_bytes, replace(verdict, code=NODE_IS_TOO_SMALL), is_of_node=True)
+        remark = self._remark(SHORTAGE_RATING, "{node} is too small for {vm}", reason, size=size, demand=demand)
+        remark = replace(remark, starves=is_starving(demand_bytes, reachable_bytes))
+        return _Limit(reachable_bytes, replace(remark, code=NODE_IS_TOO_SMALL), is_of_node=True)
 
     def _file_limit(self) -> _Limit | None:
         file_room = memory_file_room(self.cluster, self.vm)
@@ -183,32 +181,32 @@ class MemoryJudge:
         if target_bytes(demand_bytes, self.vm.memory.settings) <= reachable_bytes + _FULL_BYTES:
             return None
         reason = "Beyond {size}, {place} has no room for its memory file."
-        verdict = self._verdict(
+        remark = self._remark(
             SHORTAGE_RATING, "{vm} can't grow enough", reason, size=size_text(reachable_bytes), place=place
         )
-        verdict = replace(verdict, starves=is_starving(demand_bytes, reachable_bytes))
-        return _Limit(reachable_bytes, verdict.followed_by(tr("Free some space.")))
+        remark = replace(remark, starves=is_starving(demand_bytes, reachable_bytes))
+        return _Limit(reachable_bytes, remark.followed_by(tr("Free some space.")))
 
-    def _short(self, shortage: _Shortage) -> MemoryVerdict:
+    def _short(self, shortage: _Shortage) -> MemoryRemark:
         starves = is_starving(shortage.demand_bytes, shortage.assigned_bytes)
         if self._is_now(shortage):
             # The sizes are in the figures.
             headline = "{node} is out of memory" if shortage.is_node_full else "{vm} is at its maximum"
             reason = "{vm} is short of memory." if starves else "{vm} has less than its buffer."
-            verdict = self._verdict(SHORTAGE_RATING, headline, reason)
+            remark = self._remark(SHORTAGE_RATING, headline, reason)
         else:
             headline = "{node} will run out of memory" if shortage.is_node_full else "{vm} will reach its maximum"
             reason = "{vm} will get {size} for a demand of up to {demand}."
             size, demand = _compared(shortage.assigned_bytes, shortage.demand_bytes)
-            verdict = self._verdict(SHORTAGE_RATING, headline, reason, size=size, demand=demand)
+            remark = self._remark(SHORTAGE_RATING, headline, reason, size=size, demand=demand)
             effect = "Its guest will be short of memory." if starves else "That will leave less than its buffer."
-            verdict = verdict.followed_by(tr(effect))
-        verdict = replace(verdict, starves=starves)
+            remark = remark.followed_by(tr(effect))
+        remark = replace(remark, starves=starves)
         if not shortage.is_node_full:
-            return replace(verdict, code=AT_MAXIMUM)
+            return replace(remark, code=AT_MAXIMUM)
         if not self.path.moves_to:
-            verdict = verdict.followed_by(tr("Raise its weight, or move a VM to another node."))
-        return replace(verdict, code=NODE_IS_FULL)
+            remark = remark.followed_by(tr("Raise its weight, or move a VM to another node."))
+        return replace(remark, code=NODE_IS_FULL)
 
     def _worst_shortage(self) -> _Shortage | None:
         assigned = self.path.assigned_bytes
@@ -246,7 +244,7 @@ class MemoryJudge:
 
     # Enough
 
-    def _still_growing(self) -> MemoryVerdict | None:
+    def _still_growing(self) -> MemoryRemark | None:
         """The forecast ends before the VM has what it needs, so this isn't good news yet."""
         assigned = self.path.assigned_bytes
         demand_bytes = float(self.path.demand_bytes[-1])
@@ -260,31 +258,31 @@ class MemoryJudge:
             reason = "In a minute it will have {size} of {target}."
             size = size_text(assigned[-1])
             target = size_text(wanted_bytes)
-            return self._verdict(Rating.IN_PROGRESS, "{vm} will keep growing", reason, size=size, target=target)
+            return self._remark(Rating.IN_PROGRESS, "{vm} will keep growing", reason, size=size, target=target)
         if is_short:
-            return self._verdict(Rating.IN_PROGRESS, "{vm} is receiving memory", "It doesn't have enough yet.")
+            return self._remark(Rating.IN_PROGRESS, "{vm} is receiving memory", "It doesn't have enough yet.")
         return None
 
-    def _enough(self) -> MemoryVerdict:
+    def _enough(self) -> MemoryRemark:
         good_news = self._good_news()
         if not is_starving(self.path.demand_bytes[0], self.path.assigned_bytes[0]):
             return good_news
-        verdict = self._verdict(Rating.IN_PROGRESS, "{vm} will get what it needs", "It's short of memory for now.")
-        return reduce(MemoryVerdict.followed_by, good_news.lines[1:], verdict)
+        remark = self._remark(Rating.IN_PROGRESS, "{vm} will get what it needs", "It's short of memory for now.")
+        return reduce(MemoryRemark.followed_by, good_news.lines[1:], remark)
 
-    def _good_news(self) -> MemoryVerdict:
+    def _good_news(self) -> MemoryRemark:
         assigned = self.path.assigned_bytes
         if _is_clearly_less(assigned[0], assigned.max()):
             reason = "At its peak it will take {size}."
-            verdict = self._verdict(Rating.GOOD, "{vm} will get what it needs", reason, size=size_text(assigned.max()))
+            remark = self._remark(Rating.GOOD, "{vm} will get what it needs", reason, size=size_text(assigned.max()))
             node = self.cluster.nodes[self.vm.owner].name
             free = size_text(self.path.node_free_bytes.min())
-            return verdict.followed_by(tr("At that peak, {node} will have {free} available.", node=node, free=free))
+            return remark.followed_by(tr("At that peak, {node} will have {free} available.", node=node, free=free))
         headline = "{vm} will have enough" if self.is_hypothetical else "{vm} has what it needs"
         if _is_clearly_less(assigned[-1], assigned[0]):
             reason = "The balloon will take back {size}." if self.sees_balloon else "It will give back {size}."
-            return self._verdict(Rating.GOOD, headline, reason, size=size_text(assigned[0] - assigned[-1]))
-        return self._verdict(Rating.GOOD, headline)
+            return self._remark(Rating.GOOD, headline, reason, size=size_text(assigned[0] - assigned[-1]))
+        return self._remark(Rating.GOOD, headline)
 
 
 def static_need_bytes(vm: VirtualMachine) -> float:
@@ -293,7 +291,7 @@ def static_need_bytes(vm: VirtualMachine) -> float:
 
 
 def doubt_on(cluster: Cluster, vm: VirtualMachine, *, is_demand_given: bool) -> Remark | None:
-    """Return which figure of a verdict is only a default. `is_demand_given`: it was just measured, or chosen."""
+    """Return which figure of a remark is only a default. `is_demand_given`: it was just measured, or chosen."""
     if reason := _why_sizes_are_assumed(cluster, vm):
         return Remark(Rating.WARNING, reason)
     if is_demand_given or not vm.assigned_bytes:

@@ -26,7 +26,7 @@ _LUN_SENTENCES = {
 }
 
 
-class VolumeVerdict(NamedTuple):
+class VolumeAnswer(NamedTuple):
     """A sentence with its color, and the finding that it tells."""
 
     sentence: str
@@ -54,21 +54,21 @@ def worst_finding(cluster: Cluster, report: HealthReport, volume: Volume | None,
     )
 
 
-def volume_verdict(
+def volume_answer(
     cluster: Cluster,
     report: HealthReport | None,
     volume: Volume | None,
     lun: Lun,
     space: SpacePicture,
     reach: StorageReach,
-) -> VolumeVerdict:
-    """Return the verdict on a volume, or else on a LUN. Without a report, it is never good."""
+) -> VolumeAnswer:
+    """Return the answer on a volume, or else on a LUN. Without a report, it is never good."""
     finding = None
     if report is not None:
         finding = worst_finding(cluster, report, volume, lun)
-    # Health answers a moment later than the pictures, and the verdict must never be better than they are.
+    # Health answers a moment later than the pictures, and the answer must never be better than they are.
     if reach.rating is Rating.BAD and (finding is None or finding.severity is not HealthSeverity.CRITICAL):
-        return VolumeVerdict(f"{reach.name}: {reach.sentence}", reach.rating)
+        return VolumeAnswer(f"{reach.name}: {reach.sentence}", reach.rating)
     if finding is not None:
         return _of_finding(finding)
     if trouble := _visible_trouble(space.size, reach):
@@ -77,36 +77,36 @@ def volume_verdict(
         sentence = _LUN_SENTENCES.get(
             lun.use, "{lun} belongs to one node at a time, so its VMs can only move together."
         )
-        return VolumeVerdict(tr(sentence, lun=lun.name), Rating.IN_PROGRESS)
+        return VolumeAnswer(tr(sentence, lun=lun.name), Rating.IN_PROGRESS)
     if report is None:
-        return VolumeVerdict(tr("Checking {volume}...", volume=volume.name), Rating.UNKNOWN)
+        return VolumeAnswer(tr("Checking {volume}...", volume=volume.name), Rating.UNKNOWN)
     return _with_caveats(_how_long_it_lasts(cluster, volume, space), report, reach)
 
 
-def _of_finding(finding: HealthFinding) -> VolumeVerdict:
+def _of_finding(finding: HealthFinding) -> VolumeAnswer:
     sentence = f"{finding.title}. {finding.consequence}"
     if finding.is_accepted:
-        return VolumeVerdict(tr("Accepted risk: {finding}", finding=sentence), Rating.UNKNOWN, finding)
-    return VolumeVerdict(f"{sentence} {finding.fix.advice}", finding.severity.rating, finding)
+        return VolumeAnswer(tr("Accepted risk: {finding}", finding=sentence), Rating.UNKNOWN, finding)
+    return VolumeAnswer(f"{sentence} {finding.fix.advice}", finding.severity.rating, finding)
 
 
-def _visible_trouble(size: PlaceSize | None, reach: StorageReach) -> VolumeVerdict | None:
+def _visible_trouble(size: PlaceSize | None, reach: StorageReach) -> VolumeAnswer | None:
     if size is not None and rating_of_share(size.used_share).is_trouble:
         sentence = tr("{volume} is {share} full.", volume=reach.name, share=format_percent(size.used_share))
-        return VolumeVerdict(sentence, Rating.WARNING)
+        return VolumeAnswer(sentence, Rating.WARNING)
     if reach.rating.is_trouble:
-        return VolumeVerdict(reach.sentence, reach.rating)
+        return VolumeAnswer(reach.sentence, reach.rating)
     if not all(reach.copies):
-        return VolumeVerdict(tr("Not all copies of {volume} are complete.", volume=reach.name), Rating.WARNING)
+        return VolumeAnswer(tr("Not all copies of {volume} are complete.", volume=reach.name), Rating.WARNING)
     return None
 
 
-def _how_long_it_lasts(cluster: Cluster, volume: Volume, space: SpacePicture) -> VolumeVerdict:
+def _how_long_it_lasts(cluster: Cluster, volume: Volume, space: SpacePicture) -> VolumeAnswer:
     if space.size is None or not source_of(cluster, Input.VOLUME_SIZE, volume).is_known:
         sentence = tr(
             "The free space of {volume} wasn't read, so it isn't known how long it lasts.", volume=volume.name
         )
-        return VolumeVerdict(sentence, Rating.UNKNOWN)
+        return VolumeAnswer(sentence, Rating.UNKNOWN)
     room_bytes = space.size.room_bytes
     trend = past_use_of(cluster, volume).trend
     rating = Rating.GOOD
@@ -126,14 +126,14 @@ def _how_long_it_lasts(cluster: Cluster, volume: Volume, space: SpacePicture) ->
         outlook = tr("Its disks can outgrow that, and it isn't known how soon.")
         rating = Rating.UNKNOWN
     room = tr("{volume} has room for {size} more.", volume=volume.name, size=format_bytes(room_bytes))
-    return VolumeVerdict(f"{room} {outlook}", rating)
+    return VolumeAnswer(f"{room} {outlook}", rating)
 
 
-def _with_caveats(verdict: VolumeVerdict, report: HealthReport, reach: StorageReach) -> VolumeVerdict:
+def _with_caveats(answer: VolumeAnswer, report: HealthReport, reach: StorageReach) -> VolumeAnswer:
     for real in report.only_in_lab:
         if real.key.partition(":")[2] == reach.name.casefold():
-            sentence = tr("On the real cluster: {title}. In the lab: {lab}", title=real.title, lab=verdict.sentence)
-            return VolumeVerdict(sentence, Rating.IN_PROGRESS)
-    if reach.rating is Rating.UNKNOWN and verdict.rating is Rating.GOOD:
-        return VolumeVerdict(f"{reach.sentence} {verdict.sentence}", Rating.UNKNOWN)
-    return verdict
+            sentence = tr("On the real cluster: {title}. In the lab: {lab}", title=real.title, lab=answer.sentence)
+            return VolumeAnswer(sentence, Rating.IN_PROGRESS)
+    if reach.rating is Rating.UNKNOWN and answer.rating is Rating.GOOD:
+        return VolumeAnswer(f"{reach.sentence} {answer.sentence}", Rating.UNKNOWN)
+    return answer

@@ -11,8 +11,8 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.vms.memory.judge import MemoryJudge, doubt_on
 from hvgui.gui.features.vms.memory.outlook import MemoryPath
-from hvgui.gui.features.vms.memory.verdict import MemoryJudge, doubt_on
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
@@ -52,10 +52,10 @@ def test_verdict_names_what_holds_the_vm_back(assigned, demand, free, tone, text
     settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
     vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=int(assigned[0] * GIB))
     path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in (assigned, demand, free)))
-    verdict = MemoryJudge(Cluster(memory_record([vm])), vm, path).verdict()
-    assert text in verdict.text.replace("\N{NO-BREAK SPACE}", " ")
-    assert verdict.rating is Rating(tone)
-    assert len(verdict.lines[0].split()) <= 6
+    remark = MemoryJudge(Cluster(memory_record([vm])), vm, path).remark()
+    assert text in remark.text.replace("\N{NO-BREAK SPACE}", " ")
+    assert remark.rating is Rating(tone)
+    assert len(remark.lines[0].split()) <= 6
 
 
 @pytest.mark.parametrize(
@@ -71,9 +71,9 @@ def test_tightest_of_several_limits_is_named(maximum_gb, file_room_gb, named):
     cluster.put(replace(volume, size_bytes=volume.used_bytes + file_room_gb * GIB))
     # The forecast ends before the VM has reached any of them.
     path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in ((1, 1.5, 2), (400, 400, 400), (5, 4.5, 4))))
-    verdict = MemoryJudge(cluster, vm, path).verdict()
-    assert named in verdict.text.replace("\N{NO-BREAK SPACE}", " ")
-    assert (verdict.rating, verdict.starves) == (Rating.WARNING, True)
+    remark = MemoryJudge(cluster, vm, path).remark()
+    assert named in remark.text.replace("\N{NO-BREAK SPACE}", " ")
+    assert (remark.rating, remark.starves) == (Rating.WARNING, True)
 
 
 def test_maximum_above_the_node_is_only_information():
@@ -94,7 +94,7 @@ def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
     settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
     vm = replace(vms[0], memory=replace(vms[0].memory, settings=settings), assigned_bytes=2 * GIB)
     path = MemoryPath(*(np.full(3, size * GIB) for size in (2.0, 3.0, 0.02)))
-    assert "is out of memory" in MemoryJudge(Cluster(memory_record(vms)), vm, path).verdict().text
+    assert "is out of memory" in MemoryJudge(Cluster(memory_record(vms)), vm, path).remark().text
 
 
 @pytest.mark.parametrize(
@@ -105,7 +105,7 @@ def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
         ("without the state of one VM", "may be running"),
     ],
 )
-def test_verdict_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
+def test_remark_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
     inventory = sound_inventory()
 
     def doubted():
@@ -120,7 +120,7 @@ def test_verdict_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
 
 
 @pytest.mark.parametrize("is_dynamic", [False, True])
-def test_verdict_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(is_dynamic, tmp_path):
+def test_remark_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(is_dynamic, tmp_path):
     inventory = sound_inventory() | {"history": [], "samples": []}
     cluster = cluster_of(inventory, tmp_path)
     vm = next(one for one in cluster.vms.values() if one.assigned_bytes and one.memory.settings.dynamic is is_dynamic)
