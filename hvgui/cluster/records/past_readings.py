@@ -209,7 +209,7 @@ class ClusterAsRead(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     packed: bytes = b""
     """A compressed saved state. Empty: the lab is no real cluster's, or an earlier version made it."""
     is_first_state: bool = False
-    """Whether the lab's first state stands in for it. That may already have fixes of the lab before it."""
+    """Whether the lab's first state is used in its place. That may already have fixes of the lab before it."""
 
 
 class Readings(msgspec.Struct, frozen=True, omit_defaults=True):

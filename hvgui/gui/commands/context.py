@@ -79,7 +79,7 @@ class Window(Protocol):
         """Select an object in the tree and open one of its tabs."""
 
     def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
-        """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
+        """Run the command of another feature, and open its dialog at a page. `refs` replace the selection."""
 
     def narrow_time_range(self, over: QWidget, time_range: TimeRange) -> None:
         """Open the dialog in which the user enters what a range doesn't know."""

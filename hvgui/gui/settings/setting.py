@@ -118,12 +118,12 @@ class Setting(Generic[T]):
         self._is_touched = True
         if self._why_blank:
             _drop_blank_value(self.field)
-            self._update_stand_in()
+            self._update_value_while_blank()
 
-    def _update_stand_in(self) -> None:
-        self.field.stand_in = None
+    def _update_value_while_blank(self) -> None:
+        self.field.value_while_blank = None
         if self._why_blank and _is_blank(self.field):
-            self.field.stand_in = (cast("T", self._previous),)
+            self.field.value_while_blank = (cast("T", self._previous),)
 
     @property
     def is_changed(self) -> bool:
@@ -177,7 +177,7 @@ class Setting(Generic[T]):
                 _make_blank(self.field, self._why_blank)
             if self.is_unread() and isinstance(self.field.control, CheckList):
                 self.field.control.show_ticks(())
-            self._update_stand_in()
+            self._update_value_while_blank()
         finally:
             self._is_filling = False
 

@@ -341,7 +341,7 @@ class WindowServices(QObject):
             self._window.panes.reveal(ref)
 
     def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
-        """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
+        """Run the command of another feature, and open its dialog at a page. `refs` replace the selection."""
         if refs:
             self._window.controls.run_on(f"{command_id}#{page}", refs)
         else:

@@ -7,7 +7,7 @@ from typing import Unpack
 
 from PySide6.QtWidgets import QLineEdit
 
-from hvgui.cluster.rules.storage.new_files import is_stand_in
+from hvgui.cluster.rules.storage.new_files import has_placeholder
 from hvgui.gui.space.volume_chooser import VolumeChooser
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, FieldOptions
@@ -57,7 +57,7 @@ class FolderField(Field[str]):
         """Also follow the default, which depends on the node."""
         super().refresh()
         default = self._folder_of_drive or self._default() or ""
-        if is_stand_in(default):
+        if has_placeholder(default):
             default = tr("Not known. Enter a folder.")
         elif default.endswith(":"):
             default += "\\"

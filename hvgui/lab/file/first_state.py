@@ -24,7 +24,7 @@ def readings_of_lab(stored: Readings, path: Path) -> Readings:
 
 
 def add_cluster_as_read(cluster: Cluster, path: Path) -> None:
-    """Let the first state of a lab stand in for the cluster as it was read, if it lacks that. Raises LabError."""
+    """Use the first state of a lab for the cluster as it was read, if it lacks that. Raises LabError."""
     readings = cluster.readings
     is_imported = cluster.collected or (readings.own and cluster.sources.is_recorded)
     if not is_imported or readings.as_read.packed:

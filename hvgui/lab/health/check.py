@@ -195,7 +195,7 @@ def with_health(record: ClusterRecord) -> ClusterRecord:
 def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return one finding for each cause, the worst first."""
     findings = _own_findings(evidence)
-    # These stand in where no other finding explains a problem.
+    # These are only used where no other finding explains a problem.
     finders: _Finders = {
         "patch-night": partial(night_findings, evidence, findings),
         "validate:network.configuration": partial(validated_findings, evidence, findings),

@@ -32,7 +32,7 @@ def compare_readings(
 ) -> ChangesAndNewFindings:
     """Compare the lab's own reading with an earlier one, or by default the last two readings.
 
-    `findings` stand in for those of the lab's own reading if that has none stored.
+    `findings` replace those of the lab's own reading if that has none stored.
     """
     if earlier is not None:
         later = readings.own

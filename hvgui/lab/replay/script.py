@@ -43,7 +43,7 @@ class ReplayScript(msgspec.Struct, frozen=True, kw_only=True):
     is_measured: bool = False
     """Whether the account comes from readings, whose times a simulation only comes close to."""
     assumed_cause: str = ""
-    """What stands in for a cause that isn't known, such as `a node failure`."""
+    """What is assumed for a cause that isn't known, such as `a node failure`."""
     is_last_resort: bool = False
     """Whether its cause is so rare that it's only tried if no script before it gives what happened."""
 

@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.storage.new_files import is_on_own_drive, is_stand_in, place_name, tidy_folder
+from hvgui.cluster.rules.storage.new_files import has_placeholder, is_on_own_drive, place_name, tidy_folder
 from hvgui.cluster.rules.storage.node_drives import drives_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
@@ -79,10 +79,10 @@ def unknown_folder_warnings(cluster: Cluster, new_disks: Iterable[VirtualDisk]) 
             if source_of(cluster, RecordFact.VOLUME_FOLDER, volume).is_guess:
                 text = f"The real folder of {volume.name} isn't known, so you'll have to name it on the real cluster."
                 yield warning(FOLDER_NOT_KNOWN, text, "Look it up in Failover Cluster Manager.")
-        elif place.is_local and is_stand_in(path):
+        elif place.is_local and has_placeholder(path):
             node = place_name(cluster, place)
             text = f"No folder for VMs is known on {node}, so you'll have to name one on the real cluster."
             yield warning(FOLDER_NOT_KNOWN, text, "Enter a folder.")
-        elif is_stand_in(path):
+        elif has_placeholder(path):
             text = f"No folder for VMs is known on {place_name(cluster, place)}."
             yield warning(FOLDER_NOT_KNOWN, text, "Select one when you do this on the real cluster.")

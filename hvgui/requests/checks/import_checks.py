@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of,
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
-from hvgui.cluster.rules.storage.new_files import is_stand_in, new_root
+from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -126,9 +126,9 @@ def _no_room_beside_original(cluster: Cluster, incoming: IncomingVm) -> tuple[Pr
     """Return the warning that a copy has no folder although its original has one on that node."""
     vm = incoming.vm
     original = incoming.original
-    if original is None or not any(disk.local_node is not None and is_stand_in(disk.path) for disk in vm.disks):
+    if original is None or not any(disk.local_node is not None and has_placeholder(disk.path) for disk in vm.disks):
         return ()
-    if is_stand_in(new_root(cluster, StoragePlace(local_node=vm.owner), beside=original)):
+    if has_placeholder(new_root(cluster, StoragePlace(local_node=vm.owner), beside=original)):
         return ()
     text = f"There isn't enough free space for {vm.name} beside {original.name}, so it needs another folder."
     return (warning(FOLDER_NOT_KNOWN, text, "Enter a folder on another drive."),)

@@ -15,12 +15,12 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.new_files import (
-    SHARED_STAND_IN,
+    SHARED_PLACEHOLDER,
     UNREAD_FILE,
     doubtful_disks,
     made_up_root,
     place_name,
-    stand_in,
+    placeholder_for,
 )
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -34,7 +34,7 @@ _ON_A_DRIVE = rf"^[A-Za-z]:(?!\\ClusterStorage(\\|$))(?=\\){_REST}"
 _ON_A_VOLUME = rf"^[A-Za-z]:\\ClusterStorage\\(?=[^\\]){_REST}"
 _SHARED = rf"^([A-Za-z]:\\ClusterStorage|\\\\[^\\?]+)\\(?=[^\\]){_REST}"
 _A_DISK_FILE = r"^([A-Za-z]:|\\)\\.+\.a?vhd[xs]?$"
-_FOLDER_STAND_IN = re.compile(r"<folder on [^<>]*>")
+_FOLDER_PLACEHOLDER = re.compile(r"<folder on [^<>]*>")
 
 
 class FolderQuestion(NamedTuple):
@@ -65,7 +65,7 @@ class FolderQuestions:
         """`clusters`: the states that the commands are about, such as those before and after the request."""
         self._clusters = [cluster for cluster in clusters if is_imported(cluster)]
         self._by_root: dict[str, FolderQuestion] = {}
-        self._stand_ins_of_paths: dict[str, str] = {}
+        self._placeholders_of_paths: dict[str, str] = {}
         """For the files and folders that an earlier version may have made up."""
         self._volume_paths: list[str] = []
         self.asked: dict[FolderQuestion, None] = {}
@@ -95,12 +95,12 @@ class FolderQuestions:
             place = StoragePlace.chosen_for(disk)
             root_length = len(made_up_root(place))
             for path in (disk.path, disk.path.rpartition("\\")[0]):
-                self._stand_ins_of_paths[path] = stand_in(cluster, place) + path[root_length:]
+                self._placeholders_of_paths[path] = placeholder_for(cluster, place) + path[root_length:]
 
     def _rewritten_text(self, written: str) -> str:
         if written.startswith("#"):
             return self._rewritten_comment(written)
-        text = self._with_stand_ins(unquoted(written))
+        text = self._with_placeholders(unquoted(written))
         if file := UNREAD_FILE.search(text):
             return self._unread_file(text, file) or written
         parts = list(self._parts(text))
@@ -114,15 +114,15 @@ class FolderQuestions:
         for path in self._volume_paths:
             name = path.rpartition("\\")[2]
             text = text.replace(f"{path}\\", f"<folder of {name}>\\")
-        return self._with_stand_ins(text)
+        return self._with_placeholders(text)
 
-    def _with_stand_ins(self, text: str) -> str:
+    def _with_placeholders(self, text: str) -> str:
         """Return a path, or a sentence with paths, without those that an earlier version may have made up."""
-        if text in self._stand_ins_of_paths:
-            return self._stand_ins_of_paths[text]
+        if text in self._placeholders_of_paths:
+            return self._placeholders_of_paths[text]
         if ":\\" not in text:
             return text
-        for path, replacement in self._stand_ins_of_paths.items():
+        for path, replacement in self._placeholders_of_paths.items():
             if path in text:
                 text = re.sub(rf"{re.escape(path)}(?=[ .,]|$)", replacement.replace("\\", r"\\"), text)
         return text
@@ -141,7 +141,7 @@ class FolderQuestions:
 
     def _parts(self, text: str) -> Iterator[str]:
         """Yield the expressions that add up to a text."""
-        roots = [_FOLDER_STAND_IN.pattern, *map(re.escape, self._volume_paths)]
+        roots = [_FOLDER_PLACEHOLDER.pattern, *map(re.escape, self._volume_paths)]
         start = 0
         for root in re.finditer(rf"(?:{'|'.join(roots)})(?=\\|$)", text):
             question = self._question(root[0])
@@ -159,20 +159,20 @@ class FolderQuestions:
             yield quoted(text[start:])
 
     def _question(self, root: str) -> FolderQuestion | None:
-        """Return the question for a root. None: it's no stand-in of this cluster, but text that looks like one."""
+        """Return the question for a root. None: it's no placeholder of this cluster, but text that looks like one."""
         if root not in self._by_root and (question := self._new_question(root)):
             self._by_root[root] = question
         return self._by_root.get(root)
 
     def _new_question(self, root: str) -> FolderQuestion | None:
-        if root == SHARED_STAND_IN:
+        if root == SHARED_PLACEHOLDER:
             prompt = "The folder on shared storage in which each VM has a folder of its own"
             return FolderQuestion("SharedFolder", prompt, _SHARED, "on a Cluster Shared Volume or a file share")
         for cluster in self._clusters:
             nodes = [StoragePlace(local_node=node) for node in cluster.nodes]
             luns = [StoragePlace(lun=lun) for lun in cluster.luns]
             for place in (*nodes, *luns):
-                if stand_in(cluster, place) == root:
+                if placeholder_for(cluster, place) == root:
                     name = one_line(place_name(cluster, place))
                     storage = f"a drive of {name}" if place.is_local else name
                     prompt = f"The folder on {storage} in which each VM has a folder of its own"

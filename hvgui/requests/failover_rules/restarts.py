@@ -1,7 +1,7 @@
 """The N-1 rule: what the failover does after nodes have failed, worked out on a copy of the cluster.
 
 Every decision is the failover's own: `place` chooses the nodes, and `RoomMaking` the VMs that give way. This module
-only stands in for the passing of time. A VM that finds no node gets another chance whenever a VM has been saved, or has
+only represents the passing of time. A VM that finds no node gets another chance whenever a VM has been saved, or has
 booted and can give up Dynamic Memory. How long a save takes is an estimate, so a good end that needs saves only counts
 if it also holds for much quicker and much slower ones.
 """

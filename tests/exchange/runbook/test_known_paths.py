@@ -252,7 +252,7 @@ def test_later_steps_ask_for_the_folder_too(where: str, tmp_path: Path) -> None:
 
 def test_made_up_path_is_noticed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = imported(variant("early collector"), tmp_path).world.cluster
-    monkeypatch.setattr(new_files, "stand_in", lambda _cluster, _place: new_files.MADE_UP_ROOT)
+    monkeypatch.setattr(new_files, "placeholder_for", lambda _cluster, _place: new_files.MADE_UP_ROOT)
     with pytest.raises(AssertionError, match="Create New"):
         assert_only_known_paths(step_of(NewVm("New", NEW_ID, YEW), cluster), read_folders(""))
 

@@ -143,7 +143,7 @@ def vcpu_history(readings: Readings) -> PastUse:
 def cpu_history(cluster: Cluster, peak: float) -> PastUse:
     """Return the busy logical processors at the usual peak, which is assumed to grow as the daily average does.
 
-    The load in a reading may be that of one instant, so the number of virtual processors stands in for it.
+    The load in a reading may be that of one instant, so the number of virtual processors is used instead.
     """
     logical = {node.name.lower(): float(node.processor.logical) for node in cluster.nodes.values()}
     by_day = _sum_over_nodes(cluster.readings, "clusternode.cpu.usage", logical, max(logical.values(), default=1.0))

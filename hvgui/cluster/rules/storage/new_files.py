@@ -27,10 +27,10 @@ from hvgui.cluster.values.units import one_line
 
 MADE_UP_ROOT = "D:\\Hyper-V"
 """Where the nodes of a made-up lab keep their own VMs."""
-SHARED_STAND_IN = "<folder on shared storage>"
+SHARED_PLACEHOLDER = "<folder on shared storage>"
 """For a clustered VM without disks in a cluster without volumes."""
 UNREAD_FILE = re.compile(r"<unread file [^<>]*>")
-"""The stand-in for a disk whose whole path wasn't read."""
+"""The placeholder for a disk whose whole path wasn't read."""
 
 _ON_SHARED_VOLUME = re.compile(r"[a-z]:\\clusterstorage(\\|$)", re.IGNORECASE)
 _HAS_LETTER = re.compile(r"[a-z]:(\\|$)", re.IGNORECASE)
@@ -62,7 +62,7 @@ def new_folder(
             return present
         if not _may_fit_only_elsewhere(cluster, place, present, copy_bytes):
             return f"{_around(present, beside.name)}\\{own_name}"
-    return f"{_default_folder(cluster, place) or stand_in(cluster, place)}\\{own_name}"
+    return f"{_default_folder(cluster, place) or placeholder_for(cluster, place)}\\{own_name}"
 
 
 def new_root(cluster: Cluster, place: StoragePlace, *, beside: VirtualMachine | None = None, entered: str = "") -> str:
@@ -99,7 +99,7 @@ def clustered_folder(cluster: Cluster, name: str) -> str:
     """Return the folder of a clustered VM that has no disk to go by."""
     place = shared_place(cluster)
     if place is None and is_imported(cluster):
-        return f"{SHARED_STAND_IN}\\{as_file_name(name)}"
+        return f"{SHARED_PLACEHOLDER}\\{as_file_name(name)}"
     return new_folder(cluster, place or StoragePlace(), name)
 
 
@@ -178,7 +178,7 @@ def _letters_of_luns(cluster: Cluster) -> set[str]:
 # What nobody has read
 
 
-def stand_in(cluster: Cluster, place: StoragePlace) -> str:
+def placeholder_for(cluster: Cluster, place: StoragePlace) -> str:
     """Return what stands for a folder on a LUN or a node, if none is known."""
     return f"<folder on {as_file_name(one_line(place_name(cluster, place)))}>"
 
@@ -199,8 +199,8 @@ def unread_file(vm: VirtualMachine, disk: VirtualDisk) -> str:
     return f"<unread file of {vm_name} at {bus.value} {number}-{location}>"
 
 
-def is_stand_in(path: str) -> bool:
-    """Return whether a path rests on a stand-in."""
+def has_placeholder(path: str) -> bool:
+    """Return whether a path has a placeholder."""
     return path.startswith("<folder on ") or UNREAD_FILE.search(path) is not None
 
 

@@ -1,4 +1,4 @@
-"""Today's use of each resource as a bar up to its limit. It stands in for the chart while there is no trend."""
+"""Today's use of each resource as a bar up to its limit. It replaces the chart while there is no trend."""
 
 from __future__ import annotations
 

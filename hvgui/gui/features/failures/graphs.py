@@ -42,7 +42,7 @@ _MIN_PICTURE_SHARE = 0.55
 _MAX_PICTURE_SHARE = 0.7
 """The shares of the height that the cards get, if the chart could use more."""
 _TRIAL_SHOWN_NS = nanoseconds(5.0)
-"""How long after a failure its trial may stand in for the forecast of the recovery."""
+"""How long after a failure its trial may serve as the forecast of the recovery."""
 _MARKS = {
     modes.POWER: ("Fails", Rating.BAD, "server-off"),
     modes.PLACE: ("Fails", Rating.BAD, "server-off"),

@@ -94,7 +94,7 @@ class AddNodeJob(RequestJob):
         self._outcome = ""
         self._consequences: list[str] = []
         self._sent_verdict: Remark | None = None
-        """It stands in for the verdict on the result, until that has arrived."""
+        """It's shown instead of the verdict on the result, until that has arrived."""
 
     def set_draft(self, draft: Draft) -> None:
         if self.phase is JobPhase.DRAFTING and isinstance(draft, ServerDraft):

@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import is_volume_state_unread
-from hvgui.cluster.rules.storage.new_files import is_stand_in, lun_root
+from hvgui.cluster.rules.storage.new_files import has_placeholder, lun_root
 from hvgui.cluster.rules.storage.storage_access import (
     Access,
     disk_access,
@@ -97,7 +97,7 @@ def lun_path(cluster: Cluster, lun: Lun) -> str:
     if carried is not None:
         return carried.path
     paths = (disk.path for vm in cluster.vms_on_lun(lun.id) for disk in cluster.vms[vm].disks if disk.lun == lun.id)
-    path = next((path for path in paths if path and not is_stand_in(path)), "")
+    path = next((path for path in paths if path and not has_placeholder(path)), "")
     if not path:
         if lun.use is LunUse.WITNESS or is_imported(cluster):
             return ""

@@ -100,7 +100,7 @@ class ComputeResiliencyPage(SettingsPage[Cluster]):
 
     def _settings(self) -> ResiliencySettings:
         quarantine_seconds = self._before.quarantine_seconds
-        if self.quarantine.is_edited and self.quarantine.stand_in is None:
+        if self.quarantine.is_edited and self.quarantine.value_while_blank is None:
             quarantine_seconds = _quarantine_seconds(self.quarantine)
         return ResiliencySettings(self.level.value, self.period.value, self.times.value, quarantine_seconds)
 

@@ -78,7 +78,7 @@ class Field(QWidget, Generic[T]):
         self.form: QFormLayout | None = None
         """The layout that has the field's row."""
         self._read, self._show = access
-        self.stand_in: tuple[T] | None = None
+        self.value_while_blank: tuple[T] | None = None
         """The value while the control is blank because the value differs between objects, or wasn't read."""
         self._was_changed = False
         control.setObjectName(name)
@@ -102,8 +102,8 @@ class Field(QWidget, Generic[T]):
     @property
     def value(self) -> T:
         """The current value. Raises ValueError with a message for the user if it can't be parsed."""
-        if self.stand_in is not None:
-            return self.stand_in[0]
+        if self.value_while_blank is not None:
+            return self.value_while_blank[0]
         return self._read()
 
     @value.setter
@@ -167,7 +167,7 @@ class Field(QWidget, Generic[T]):
 
     def why_unread(self) -> str:
         """Return why the value can't be parsed, or an empty string if it is valid or not needed."""
-        if self.isHidden() or not self.isEnabled() or self.stand_in is not None:
+        if self.isHidden() or not self.isEnabled() or self.value_while_blank is not None:
             return ""
         try:
             self._read()

@@ -36,7 +36,7 @@ def apart_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 
 
 def groups_on_one_node(cluster: Cluster) -> Iterator[tuple[str, list[VirtualMachine]]]:
-    """Return the VMs that seem to stand in for each other, share a node and have no rule, with a name for them."""
+    """Return the VMs that seem to be redundant, share a node and have no rule, with a name for them."""
     running = [vm for vm in cluster.vms.values() if vm.is_running]
     controllers = _domain_controllers(running)
     groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS_GROUP: controllers}

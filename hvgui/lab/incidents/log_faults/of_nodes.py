@@ -47,7 +47,7 @@ def node_faults(search: FaultSearch) -> Iterator[ReportedFault]:
         if kind is BadState.STORAGE_ERRORS:
             if node not in without_paths:
                 yield from _storage_faults(search, node, events)
-        # The nodes that logged a loss are usually the sound ones, so they only stand in for an unknown one.
+        # The nodes that logged a loss are usually the sound ones, so they're only named for an unknown one.
         elif kind is not BadState.NODE_REMOVED or (has_all_nodes and not failed_nodes):
             yield ReportedFault(kind, node)
 

@@ -112,7 +112,7 @@ class CheckpointJob(RequestJob):
         return source_of(self.cluster, Input.DISK_LOAD, self.vm).is_stand_in
 
     def _week_views(self, title: str) -> list[GraphView]:
-        """Without a write rate, the lab's checkpoints don't grow. Examples stand in for their forecast."""
+        """Without a write rate, the lab's checkpoints don't grow. Examples replace their forecast."""
         place = self._place
         if place is None or not self._has_unread_writes:
             return []

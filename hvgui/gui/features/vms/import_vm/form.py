@@ -18,7 +18,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import has_assumed_file, rests_on_stand_in
-from hvgui.cluster.rules.storage.new_files import is_stand_in, new_root
+from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -240,8 +240,8 @@ class ImportForm(FormPage):
         if not self.volumes.options or self.keeps_places.value or self._is_in_place or not self.place.value.is_local:
             return None
         planned = (disk.path for copy in self.plan.copies[:1] for disk in copy.vm.disks)
-        if stand_in := next(filter(is_stand_in, planned), ""):
-            return stand_in  # The copy may not fit beside its original.
+        if unknown_folder := next(filter(has_placeholder, planned), ""):
+            return unknown_folder  # The copy may not fit beside its original.
         return new_root(self._bridge.cluster, StoragePlace(local_node=self._likely_node), beside=self._original_vm)
 
     @property
