@@ -34,7 +34,7 @@ class JoinedRequest(Request, frozen=True):
 
 
 class FreeVmRequest(JoinedRequest, frozen=True):
-    """The base of requests on a VM that must exist and have no task. Subclasses add conditions in `problems_of`."""
+    """The base of requests on a VM that must exist and have no task. Subclasses add problems in `problems_of`."""
 
     vm: VmId
 

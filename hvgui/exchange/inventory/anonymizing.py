@@ -56,7 +56,7 @@ _SECTIONS = ("cluster", "quorum", "nodes", "hosts", "groups", "resources", "shar
 _LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affinityRules", "groupSets", "vms")
 _POOL_SECTIONS = ("storagePool", "physicalDisks", "virtualDisks", "storageJobs")
 _PROTECTION = ("replicaCertificates", "checkpointEvents")
-_CONDITIONS = ("volumeStates", "networkNames", "healthFaults", "errorLogs")
+_HEALTH_SECTIONS = ("volumeStates", "networkNames", "healthFaults", "errorLogs")
 _MEASUREMENTS = ("samples", "history", "migrationEvents", "maintenanceEvents", "eventLogs")
 _WRITTEN_BY_HVGUI = (OLD_MEANING, WRITTEN_BY_HVGUI)
 """These texts under `collector` are kept, because they tell the import what CPUUsage means."""
@@ -140,7 +140,15 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
     offset = root.number("utcOffsetMinutes")
     if offset is not None:
         inventory["utcOffsetMinutes"] = round(offset)
-    sections = (*_SECTIONS, *_LAST_SECTIONS, *_POOL_SECTIONS, *_PROTECTION, *_CONDITIONS, INCIDENT_LOGS, *_MEASUREMENTS)
+    sections = (
+        *_SECTIONS,
+        *_LAST_SECTIONS,
+        *_POOL_SECTIONS,
+        *_PROTECTION,
+        *_HEALTH_SECTIONS,
+        INCIDENT_LOGS,
+        *_MEASUREMENTS,
+    )
     for section in (*sections, "shares", "gaps", "faults"):
         value = root.raw(section)
         if value is not None:

@@ -62,7 +62,7 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
     """Describe what the failure of a node does."""
     verdict = _verdict_of(cluster, outcome)
     stated = state_failure(cluster, verdict)
-    why = [_without_condition(cluster, verdict, stated.sentence) if verdict.reasons else ""]
+    why = [_without_if_clause(cluster, verdict, stated.sentence) if verdict.reasons else ""]
     if verdict.reasons and verdict.reasons[0].code is ReasonCode.NO_HOST and outcome.clustered_down:
         why = [outcome.clustered_down[0].why]  # The verdict's sentence would only repeat its title.
     elif verdict.reasons and (gap := verdict.reasons[0].gap):
@@ -78,7 +78,7 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
     )
 
 
-def _without_condition(cluster: Cluster, verdict: FailureVerdict, sentence: str) -> str:
+def _without_if_clause(cluster: Cluster, verdict: FailureVerdict, sentence: str) -> str:
     """Return the reason for a no or an unknown without `If NODE1 fails`, which its title has said."""
     if verdict.value is VerdictValue.NO:
         return tr("Afterward, {clauses}.", clauses=reason_clause(cluster, verdict.reasons[0]))

@@ -28,7 +28,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, discard, hbox, link_button
+from hvgui.gui.widgets.controls import ElidedLabel, Label, Spacer, discard, hbox, link_button
 from hvgui.gui.widgets.icon_widgets import ToneIcon, tool_button
 from hvgui.lab.messages.frames import Frame
 
@@ -96,7 +96,16 @@ class StatusLine(QFrame):
         keep_space(self.account_link, self.more, self._close)
         self._links = hbox(self.account_link, spacing=_LINK_GAP)
         self._content = QWidget(self)
-        parts = (self._icon, (self._sentence, 1), self._bar, self._aside, Gap(4), self._links, self.more, self._close)
+        parts = (
+            self._icon,
+            (self._sentence, 1),
+            self._bar,
+            self._aside,
+            Spacer(4),
+            self._links,
+            self.more,
+            self._close,
+        )
         self._content.setLayout(hbox(*parts, margins=(6, 0, 8, 0), spacing=_GAP))
         self._content.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
         self.setLayout(hbox((self.item_row, 1), (self._content, 1), margins=(3, 1, 3, 1), spacing=0))

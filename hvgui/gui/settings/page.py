@@ -69,7 +69,7 @@ class SettingsPage(FormPage, Generic[R]):
         self.column.insertWidget(0, self._lock_note)
         self.column.insertWidget(1, self._unread_note)
         self.column.addStretch(1)
-        self._wheel_guard = WheelGuard(self)
+        self._wheel_filter = WheelFilter(self)
 
     @staticmethod
     def summary(cluster: Cluster, record: Any, /) -> str:
@@ -163,7 +163,7 @@ class SettingsPage(FormPage, Generic[R]):
             else:
                 settings += map(self._as_built, cell.findChildren(Field))
         card = Card(placed, aside, self, notes_below=notes_below)
-        self._wheel_guard.protect(card)
+        self._wheel_filter.protect(card)
         self.settings += tuple(settings)
         with self.filling():
             for setting in settings:
@@ -352,7 +352,7 @@ class Card(QFrame):
             grid.addWidget(setting.note, number, 2, Qt.AlignmentFlag.AlignVCenter)
 
 
-class WheelGuard(QObject):
+class WheelFilter(QObject):
     """Keeps the mouse wheel from changing a page's controls, so that scrolling the page changes no setting."""
 
     def protect(self, widget: QWidget) -> None:

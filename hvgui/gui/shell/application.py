@@ -142,7 +142,7 @@ class Application(QObject):
         self._opener_beside = Opener(self)
         self._collector = GarbageCollector(self)
         self._preloader = Preloader(self)
-        self._closing = ClosingGuard(self)
+        self._closing = ClosingQuestions(self)
         self.errors = ErrorReporter(self)
         self._opener.succeeded.connect(self._on_opened)
         self._opener.progressed.connect(self.window.opening_page.show_progress)
@@ -503,7 +503,7 @@ def _failure_text(error: BaseException) -> str:
     return str(error) or type(error).__name__
 
 
-class ClosingGuard(QObject):
+class ClosingQuestions(QObject):
     """Asks before an unsaved lab is closed, or a cluster with steps in progress."""
 
     def __init__(self, app: Application) -> None:

@@ -1,6 +1,6 @@
-"""Chips beside the clock for conditions of the whole lab: read-only, not saved, and random failures.
+"""Chips beside the clock for states of the whole lab: read-only, not saved, and random failures.
 
-Unlike a notice, each stays as long as its condition lasts. Unlike a row above the page, it moves nothing there.
+Unlike a notice, each stays as long as its state lasts. Unlike a row above the page, it moves nothing there.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 
 class BandRow(QFrame):
-    """One condition: an icon, a few words and command buttons. Its tooltip has the whole sentence."""
+    """One state: an icon, a few words and command buttons. Its tooltip has the whole sentence."""
 
     def __init__(
         self, name: str, title: str, tone: Tone, drawing: str, buttons: dict[str, QAction], parent: QWidget
@@ -49,7 +49,7 @@ class BandRow(QFrame):
 
 
 class WindowBand(QWidget):
-    """All conditions side by side. Hidden if there are none."""
+    """All chips side by side. Hidden if there are none."""
 
     def __init__(self, save_as: QAction, stop_failures: QAction, parent: QWidget) -> None:
         super().__init__(parent)

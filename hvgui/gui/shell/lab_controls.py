@@ -60,7 +60,7 @@ class LabControls(QObject):
         self._tour: TourPanel | None = None
         self.following: FollowingControls | None = None
         self.time_row = TimeRow(self.registry, centre)
-        self.time_row.add_conditions(self.band)
+        self.time_row.add_chips(self.band)
         self.time_row.speed_wanted.connect(self._set_speed)
         self._update_commands_soon = soon("update commands", self, self._update_commands)
         self._checked_pace = (False, 1.0)

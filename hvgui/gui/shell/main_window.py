@@ -31,7 +31,7 @@ from hvgui.gui.style.screen_fit import keep_uncovered, shrink_to_screen
 from hvgui.gui.style.settings import remember, remembered_bytes
 from hvgui.gui.style.theme import Theme, text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Gap, Label, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Label, Spacer, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.icon_widgets import IconButton
 
 if TYPE_CHECKING:
@@ -154,7 +154,7 @@ class MainWindow(KeepsFocus, QMainWindow):
 
     @property
     def band(self) -> WindowBand:
-        """The chips for conditions of the whole lab."""
+        """The chips for states of the whole lab."""
         return self.controls.band
 
     @property
@@ -377,7 +377,7 @@ class MenuTools(QWidget):
             button.setEnabled(False)
             keep_space(button)
         self.find_box = FindBox(self)
-        self._row = hbox(*self.buttons.values(), Gap(6), self.find_box, margins=(0, 2, 8, 2), spacing=2)
+        self._row = hbox(*self.buttons.values(), Spacer(6), self.find_box, margins=(0, 2, 8, 2), spacing=2)
         self.setLayout(self._row)
 
     def event(self, event: QEvent) -> bool:

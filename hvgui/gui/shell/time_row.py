@@ -94,9 +94,9 @@ class TimeRow(QWidget):
             widget.hide()
         self._show_play_button()
 
-    def add_conditions(self, conditions: QWidget) -> None:
-        """Show the conditions of the whole lab before the timeline."""
-        self._row.insertWidget(self._row.indexOf(self.branch), conditions)
+    def add_chips(self, chips: QWidget) -> None:
+        """Show the chips for states of the whole lab before the timeline."""
+        self._row.insertWidget(self._row.indexOf(self.branch), chips)
 
     # The present
 

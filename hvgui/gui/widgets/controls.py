@@ -56,13 +56,13 @@ def spring(factor: int = 1) -> Spring:
 
 
 @dataclass(frozen=True)
-class Gap:
+class Spacer:
     """A fixed space between two parts."""
 
     pixels: int
 
 
-Part = QWidget | QLayout | Spring | Gap | tuple[QWidget | QLayout, int] | tuple[QWidget, int, Qt.AlignmentFlag]
+Part = QWidget | QLayout | Spring | Spacer | tuple[QWidget | QLayout, int] | tuple[QWidget, int, Qt.AlignmentFlag]
 """A part of a box. With a factor, it grows. With an alignment, it keeps its size and moves to that side."""
 
 
@@ -90,7 +90,7 @@ def _add_parts(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Ma
         item, factor = part if isinstance(part, tuple) else (part, 0)
         if isinstance(item, Spring):
             box.addStretch(item.factor)
-        elif isinstance(item, Gap):
+        elif isinstance(item, Spacer):
             box.addSpacing(item.pixels)
         elif isinstance(item, QLayout):
             box.addLayout(item, factor)  # Without a parent widget, it wraps no items: see `layout_items`.

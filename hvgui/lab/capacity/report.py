@@ -467,8 +467,8 @@ def _answer(
         sentence = f"The capacity lasts until {_with_range(runway)}, limited by {name_in_sentence(first)}."
     sentence = _with_growth_assumption(question, sentence, runway)
     if is_blocked:
-        condition = "After a fix" if counter.open_obstacles else "Apart from the accepted risk"
-        then = f"{condition}, {_lowered(sentence)}" if runway.is_known else sentence
+        opening = "After a fix" if counter.open_obstacles else "Apart from the accepted risk"
+        then = f"{opening}, {_lowered(sentence)}" if runway.is_known else sentence
         sentence = f"The cluster can't safely lose {at_risk.loss} today. {then}"
         rating = worst_rating(rating, at_risk.rating)
     if is_blocked and first is not None and first.is_stored and runway.until is not None:

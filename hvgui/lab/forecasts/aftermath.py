@@ -96,10 +96,10 @@ def failure_brief(
     restarts = replace(restarts, down_seconds=max((fate.down_seconds or 0.0 for fate in trial.fates), default=0.0))
     verdict = None if failure is None else _verdict(trial, failure)
     stay_offline = sorted(set(aftermath.offline).difference(aftermath.made_room))
-    condition = ""
+    if_clause = ""
     if restart_warnings(before, trial.recorder.tasks):
-        condition = " if nothing prevents the start"
-    sentence = _sentence(before, aftermath, restarts, stay_offline, condition)
+        if_clause = " if nothing prevents the start"
+    sentence = _sentence(before, aftermath, restarts, stay_offline, if_clause)
     rating = Rating.BAD if aftermath.offline or not aftermath.has_quorum else Rating.GOOD
     remarks = [*_restart_remarks(before, aftermath, restarts, stay_offline), *_unclustered_remarks(trial, stay_offline)]
     covered_aspects = _covered_aspects(trial.world.cluster, aftermath, stay_offline)
@@ -109,7 +109,7 @@ def failure_brief(
         covered_aspects.append(Aspect.PROCESSORS)
         load_reason = verdict.reason(*OF_LOAD)
         if load_reason and restarts.count and not aftermath.offline and not verdict.reason(ReasonCode.NOT_READ):
-            sentence = f"{_restarts_text(restarts)}{condition}, but {reason_clause(before, load_reason)}."
+            sentence = f"{_restarts_text(restarts)}{if_clause}, but {reason_clause(before, load_reason)}."
             rating = load_reason.code.verdict.rating
         elif load_reason:
             remarks.append(Remark(load_reason.code.verdict.rating, f"Afterward, {reason_clause(before, load_reason)}."))
@@ -181,14 +181,14 @@ def _restarts_text(restarts: RestartSummary, kind: str = "") -> str:
 
 
 def _sentence(
-    before: Cluster, aftermath: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId], condition: str
+    before: Cluster, aftermath: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId], if_clause: str
 ) -> str:
-    """Return the main sentence. `condition` qualifies the promise that VMs run again, if a finding endangers it."""
+    """Return the main sentence. `if_clause` qualifies the promise that VMs run again, if a finding endangers it."""
     if not aftermath.has_quorum:
         vms = f", and {_vm_count_text(len(aftermath.offline))} will be offline" if aftermath.offline else ""
         return f"The cluster will stop because it loses quorum{vms}."
     if stay_offline:
-        others = f" {_restarts_text(restarts, 'other ')}{condition}." if restarts.count else ""
+        others = f" {_restarts_text(restarts, 'other ')}{if_clause}." if restarts.count else ""
         room = ""
         if aftermath.made_room:
             room = f", and so will {_vm_count_text(len(aftermath.made_room))} stopped to make room"
@@ -197,9 +197,9 @@ def _sentence(
         return "No VM will be restarted." if aftermath.offline else "No VM will be restarted, and none stays offline."
     if aftermath.made_room:
         stopped = vm_names(before, aftermath.made_room)
-        return f"{_restarts_text(restarts)}{condition}, but {stopped} will be stopped to make room."
-    assurance = "" if condition else " None stays offline."
-    return f"{_restarts_text(restarts)}{condition}.{assurance}"
+        return f"{_restarts_text(restarts)}{if_clause}, but {stopped} will be stopped to make room."
+    assurance = "" if if_clause else " None stays offline."
+    return f"{_restarts_text(restarts)}{if_clause}.{assurance}"
 
 
 def _unclustered_remarks(trial: FailureTrial, offline: Sequence[VmId]) -> Iterator[Remark]:

@@ -237,7 +237,7 @@ class QuestionsOnCopies(ABC):
         return self._ask_in_process(LongQuestions(self._pool, self._reader), work)
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
-        """Compare the next half minute under two conditions, for example with and without SLAT."""
+        """Compare the next half minute in two variants, for example with and without SLAT."""
         return self._ask_in_process(self._side_by_sides, partial(worker_calls.side_by_side, question=question))
 
     def preview(self, question: PreviewQuestion) -> Future[Preview]:

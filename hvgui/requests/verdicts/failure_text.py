@@ -83,8 +83,8 @@ def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
         return _stated(cluster, verdicts, UNKNOWN_TITLE, f"{UNKNOWN_TITLE}: {_unknown_text(cluster, worst)}")
     if_it_fails = if_they_fail(cluster, worst.failure)
     if worst.value is VerdictValue.AT_A_PRICE:
-        condition = if_it_fails if len(alike) == 1 else "if a node fails"
-        return _stated(cluster, verdicts, f"{_PRICE_TITLES[reason.code]} {condition}", failure_sentence(cluster, worst))
+        if_clause = if_it_fails if len(alike) == 1 else "if a node fails"
+        return _stated(cluster, verdicts, f"{_PRICE_TITLES[reason.code]} {if_clause}", failure_sentence(cluster, worst))
     title = CANNOT_SUSTAIN_TITLE
     if len(alike) == 1 and worst.failure.nodes:
         title = f"Can't sustain a failure of {list_names(_failing_names(cluster, worst.failure))}"
@@ -132,23 +132,23 @@ def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> St
 
 def failure_sentence(cluster: Cluster, verdict: FailureVerdict) -> str:
     """Return what one failure does, with its worst reason."""
-    condition = if_they_fail(cluster, verdict.failure)
+    if_clause = if_they_fail(cluster, verdict.failure)
     if verdict.value is VerdictValue.UNKNOWN:
-        return f"It isn't known what happens {condition}: {reason_clause(cluster, verdict.reasons[0])}."
+        return f"It isn't known what happens {if_clause}: {reason_clause(cluster, verdict.reasons[0])}."
     if not verdict.reasons:
-        return f"I{condition[1:]}, the cluster keeps quorum and the other nodes can host the VMs."
+        return f"I{if_clause[1:]}, the cluster keeps quorum and the other nodes can host the VMs."
     if verdict.value is VerdictValue.NO or verdict.reasons[0].code in _PRICES_WITHOUT_RESTART:
-        return f"I{condition[1:]}, {reason_clause(cluster, verdict.reasons[0])}."
+        return f"I{if_clause[1:]}, {reason_clause(cluster, verdict.reasons[0])}."
     pronoun = "their" if len(_failing_names(cluster, verdict.failure)) > 1 else "its"
-    return f"I{condition[1:]}, {pronoun} VMs restart, but {reason_clause(cluster, verdict.reasons[0])}."
+    return f"I{if_clause[1:]}, {pronoun} VMs restart, but {reason_clause(cluster, verdict.reasons[0])}."
 
 
 def failure_headline(cluster: Cluster, verdict: FailureVerdict) -> str:
     """Return what one failure does in a few words, such as `If NODE1 fails, the cluster stops`."""
-    condition = if_they_fail(cluster, verdict.failure)
+    if_clause = if_they_fail(cluster, verdict.failure)
     if verdict.value is VerdictValue.UNKNOWN:
-        return f"It isn't known what happens {condition}"
-    return f"I{condition[1:]}, {_after_colon(verdict, _answer(cluster, [verdict]))}"
+        return f"It isn't known what happens {if_clause}"
+    return f"I{if_clause[1:]}, {_after_colon(verdict, _answer(cluster, [verdict]))}"
 
 
 def failure_reason(cluster: Cluster, verdict: FailureVerdict) -> str:
@@ -246,7 +246,7 @@ def _stated_reason(cluster: Cluster, reason: Reason) -> StatedReason:
 
 
 def _any_node_can_fail(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> StatedVerdict:
-    """Return the yes, with its condition if the peaks of most VMs aren't known."""
+    """Return the yes, with its reservation if the peaks of most VMs aren't known."""
     sentence = "If any one node fails, the cluster keeps quorum and the other nodes can host its clustered VMs."
     if 2 * len(without_week(cluster)) <= sum(bool(vm.assigned_bytes) for vm in cluster.vms.values()):
         return _stated(cluster, verdicts, "Any one node can fail", sentence)

@@ -66,7 +66,7 @@ _MAX_PROBES = 200
 class SpareCase(NamedTuple):
     """A failure that the cluster should sustain."""
 
-    condition: str
+    if_clause: str
     """`If HV01 fails`."""
     nodes: tuple[NodeId, ...]
     sans: tuple[SanId, ...] = ()
@@ -140,8 +140,8 @@ def spare_cases(cluster: Cluster, spare_for: SpareFor) -> list[SpareCase]:
         for site in sites:
             nodes = tuple(node for node in nodes_in(cluster, site) if node in up)
             sans = tuple(sans_in(cluster, site))
-            condition = f"If the site {site.name} fails"
-            cases.append(SpareCase(condition, nodes, sans, has_witness(cluster, site), site.name))
+            if_clause = f"If the site {site.name} fails"
+            cases.append(SpareCase(if_clause, nodes, sans, has_witness(cluster, site), site.name))
         return cases
     count, verb = (1, "fails") if spare_for is SpareFor.NODE else (2, "fail")
     hosts = sum(node.takes_vms or node.saves_power for node in cluster.nodes.values())
@@ -226,7 +226,7 @@ class RoomCounter:
             is_accepted = self._is_accepted(roomy, case, result)
             if (result.reason, is_accepted) not in reported:
                 reported.add((result.reason, is_accepted))
-                yield _Obstacle(f"{case.condition}, {result.why}.", is_accepted)
+                yield _Obstacle(f"{case.if_clause}, {result.why}.", is_accepted)
             if roomy.capacity_without(case.nodes).answer != "yes":
                 self._remove_ties(roomy, case)
 
@@ -604,12 +604,12 @@ class RoomCounter:
 
 
 def _sentence(case: SpareCase, clause: str, *, is_already: bool) -> str:
-    condition = case.condition or "Even if nothing fails"
+    if_clause = case.if_clause or "Even if nothing fails"
     if is_already:
-        return f"{condition}, {clause}."
-    if not case.condition:
+        return f"{if_clause}, {clause}."
+    if not case.if_clause:
         return f"With one more, {clause}."
-    return f"With one more, {condition[0].lower()}{condition[1:]}, {clause}."
+    return f"With one more, {if_clause[0].lower()}{if_clause[1:]}, {clause}."
 
 
 def _is_online(cluster: Cluster, volume: Volume) -> bool:

@@ -10,7 +10,7 @@ The task is canceled when the VM is turned off. It fails when the node goes down
 storage of the VM or of a new disk is lost. If that happens while the files are written, they are deleted, and no disk
 is attached. During formatting, the disks stay attached, and those that weren't formatted yet stay blank.
 
-The request's conditions are checked again before the disks are attached. If a location, a file or the free space is
+The request is checked again before the disks are attached. If a location, a file or the free space is
 gone by then, the task fails and says why.
 """
 

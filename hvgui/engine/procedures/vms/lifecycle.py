@@ -214,7 +214,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         self.room_made(world)
 
     def room_made(self, world: World) -> None:
-        """Start the VM now that its memory is free. The other conditions of a start are checked again."""
+        """Start the VM now that its memory is free. The rest of the start's check is repeated."""
         vm = world.cluster.vms[self.vm]
         problems = blockers(start_problems(world.cluster, vm))
         if problems:

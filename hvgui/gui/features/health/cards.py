@@ -12,7 +12,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.panels import ICON_PIXELS, TOP, paint_panel
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, hbox, spring, vbox
+from hvgui.gui.widgets.controls import Label, Spacer, WrappedLabel, hbox, spring, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthCard
 
@@ -50,8 +50,8 @@ class AnswerCard(QAbstractButton):
         self._arrow = ToneIcon(self, "chevron-right", pixels=14)
         top = hbox(self._question, spring(), self._arrow)
         answer = hbox((self._icon, 0, TOP), (self._answer, 1), spacing=_GAP)
-        detail = hbox(Gap(ICON_PIXELS + _GAP), (self._detail, 1), spacing=0)
-        self.setLayout(vbox(top, Gap(2), answer, detail, spring(), margins=(12, 8, 10, 9), spacing=4))
+        detail = hbox(Spacer(ICON_PIXELS + _GAP), (self._detail, 1), spacing=0)
+        self.setLayout(vbox(top, Spacer(2), answer, detail, spring(), margins=(12, 8, 10, 9), spacing=4))
 
     def show_card(self, card: HealthCard) -> None:
         """Show a newer answer."""

@@ -27,9 +27,9 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     ElidedLabel,
-    Gap,
     Label,
     ScrollArea,
+    Spacer,
     enable_unless,
     hbox,
     link_button,
@@ -209,7 +209,7 @@ class FixFirstPanel(Panel):
         self.skip.setToolTip(tr("Runs the clock to the end of the fixes that are in progress."))
         keep_space(self.skip, self.undo)
         foot.setLayout(
-            hbox(self._fixed_icon, (self.fixed, 1), self.skip, Gap(6), self.undo, margins=(11, 4, 14, 3), spacing=8)
+            hbox(self._fixed_icon, (self.fixed, 1), self.skip, Spacer(6), self.undo, margins=(11, 4, 14, 3), spacing=8)
         )
         foot.setMinimumHeight(self.fontMetrics().height() + 16)
         return foot

@@ -25,8 +25,8 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     ElidedLabel,
-    Gap,
     ScrollArea,
+    Spacer,
     WrappedLabel,
     enable_unless,
     hbox,
@@ -79,7 +79,7 @@ class ValidationPanel(QWidget):
         # One takes the place of the other, and the rest of the row stays where it is.
         self.stop.setMinimumWidth(self.again.sizeHint().width())
         buttons = (self.view, self.save, self.stop, self.again)
-        row.setLayout(hbox(spring(), self.choose, Gap(8), *buttons, margins=0, spacing=8))
+        row.setLayout(hbox(spring(), self.choose, Spacer(8), *buttons, margins=0, spacing=8))
         return row
 
     def _make_tests(self) -> QWidget:

@@ -21,7 +21,7 @@ from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import tr
 
 
-class _Condition(enum.Enum):
+class _ShownState(enum.Enum):
     """A node's state in words, its icon, its rating, and fewer words if there are any."""
 
     UP = ("Up", Kind.NODE.icon, Rating.GOOD, "")
@@ -52,16 +52,16 @@ class _Condition(enum.Enum):
 
 
 _STATES = {
-    NodeState.UP: _Condition.UP,
-    NodeState.DOWN: _Condition.DOWN,
-    NodeState.PAUSED: _Condition.PAUSED,
-    NodeState.JOINING: _Condition.JOINING,
-    NodeState.ISOLATED: _Condition.ISOLATED,
+    NodeState.UP: _ShownState.UP,
+    NodeState.DOWN: _ShownState.DOWN,
+    NodeState.PAUSED: _ShownState.PAUSED,
+    NodeState.JOINING: _ShownState.JOINING,
+    NodeState.ISOLATED: _ShownState.ISOLATED,
 }
 _DRAINS = {
-    DrainState.IN_PROGRESS: _Condition.DRAINING,
-    DrainState.COMPLETED: _Condition.DRAINED,
-    DrainState.FAILED: _Condition.STUCK,
+    DrainState.IN_PROGRESS: _ShownState.DRAINING,
+    DrainState.COMPLETED: _ShownState.DRAINED,
+    DrainState.FAILED: _ShownState.STUCK,
 }
 
 
@@ -71,10 +71,10 @@ def node_look(cluster: Cluster, node: Node) -> Look:
 
 
 def _find_look(cluster: Cluster, node: Node) -> Look:
-    condition = _condition(cluster, node)
-    state, icon, rating, short_state = condition.value
+    shown = _shown_state(cluster, node)
+    state, icon, rating, short_state = shown.value
     look = Look(tr(state), icon, rating, tr(short_state) if short_state else "")
-    if condition is not _Condition.UP:
+    if shown is not _ShownState.UP:
         return look
     if (tip := cluster.tips.of(node.id)) is not None:
         state = tr("{state}, overloaded ({what})", state=look.state, what=tr(RESOURCES[tip.resource]).lower())
@@ -87,18 +87,18 @@ def _find_look(cluster: Cluster, node: Node) -> Look:
     return look
 
 
-def _condition(cluster: Cluster, node: Node) -> _Condition:
-    """Return the condition, with what a node's record alone doesn't tell."""
+def _shown_state(cluster: Cluster, node: Node) -> _ShownState:
+    """Return the state to show, with what a node's record alone doesn't tell."""
     if is_joining(cluster, node):
-        return _Condition.JOINING
-    condition = _recorded_condition(node)
-    if cluster.power.node == node.id and condition in (_Condition.UP, _Condition.DRAINING, _Condition.DRAINED):
-        return _Condition.DRAINING_TO_SAVE
-    _, _, rating, _ = condition.value
+        return _ShownState.JOINING
+    shown = _recorded_state(node)
+    if cluster.power.node == node.id and shown in (_ShownState.UP, _ShownState.DRAINING, _ShownState.DRAINED):
+        return _ShownState.DRAINING_TO_SAVE
+    _, _, rating, _ = shown.value
     # A fault such as a firewall says why it's cut off.
     if node.is_up and rating is not Rating.BAD and _is_cut_off(cluster, node):
-        return _Condition.CUT_OFF
-    return condition
+        return _ShownState.CUT_OFF
+    return shown
 
 
 def _is_cut_off(cluster: Cluster, node: Node) -> bool:
@@ -109,23 +109,23 @@ def _is_cut_off(cluster: Cluster, node: Node) -> bool:
     return bool(active) and node.id not in active
 
 
-def _recorded_condition(node: Node) -> _Condition:
+def _recorded_state(node: Node) -> _ShownState:
     cases = (
-        (not node.is_member and node.has_power, _Condition.OUTSIDE),
-        (not node.is_member, _Condition.OUTSIDE_OFF),
-        (node.saves_power, _Condition.SAVING),
-        (node.unanswered_since_ns is not None and node.is_up, _Condition.UNANSWERED),
-        (node.quarantined_until_ns is not None and not node.is_up, _Condition.QUARANTINED),
-        (node.service is ServiceState.CRASHED and node.isolated_since_ns is not None, _Condition.SERVICE_CRASHED),
-        (node.service is ServiceState.CRASHED, _Condition.SERVICE_RESTARTS),
-        (node.isolated_since_ns is not None and node.state is NodeState.DOWN, _Condition.OFF_ISOLATED),
-        (node.isolated_since_ns is not None and node.state is NodeState.ISOLATED, _Condition.WITH_ITS_VMS),
-        (node.is_unnoticed and node.state is NodeState.DOWN, _Condition.UNNOTICED),
-        (node.is_up and node.service is ServiceState.HUNG, _Condition.HUNG),
-        (node.state is NodeState.PAUSED, _DRAINS.get(node.drain, _Condition.PAUSED)),
-        (node.state is NodeState.DOWN and node.has_power, _Condition.STOPPED),
-        (node.state is NodeState.ISOLATED and node.blocks_cluster_traffic, _Condition.FIREWALL_ISOLATED),
-        (node.is_up and node.blocks_cluster_traffic, _Condition.FIREWALL),
-        (node.state is NodeState.UP and bool(node.set_up_wrongly), _Condition.SET_UP_WRONGLY),
+        (not node.is_member and node.has_power, _ShownState.OUTSIDE),
+        (not node.is_member, _ShownState.OUTSIDE_OFF),
+        (node.saves_power, _ShownState.SAVING),
+        (node.unanswered_since_ns is not None and node.is_up, _ShownState.UNANSWERED),
+        (node.quarantined_until_ns is not None and not node.is_up, _ShownState.QUARANTINED),
+        (node.service is ServiceState.CRASHED and node.isolated_since_ns is not None, _ShownState.SERVICE_CRASHED),
+        (node.service is ServiceState.CRASHED, _ShownState.SERVICE_RESTARTS),
+        (node.isolated_since_ns is not None and node.state is NodeState.DOWN, _ShownState.OFF_ISOLATED),
+        (node.isolated_since_ns is not None and node.state is NodeState.ISOLATED, _ShownState.WITH_ITS_VMS),
+        (node.is_unnoticed and node.state is NodeState.DOWN, _ShownState.UNNOTICED),
+        (node.is_up and node.service is ServiceState.HUNG, _ShownState.HUNG),
+        (node.state is NodeState.PAUSED, _DRAINS.get(node.drain, _ShownState.PAUSED)),
+        (node.state is NodeState.DOWN and node.has_power, _ShownState.STOPPED),
+        (node.state is NodeState.ISOLATED and node.blocks_cluster_traffic, _ShownState.FIREWALL_ISOLATED),
+        (node.is_up and node.blocks_cluster_traffic, _ShownState.FIREWALL),
+        (node.state is NodeState.UP and bool(node.set_up_wrongly), _ShownState.SET_UP_WRONGLY),
     )
-    return next((condition for applies, condition in cases if applies), _STATES[node.state])
+    return next((shown for applies, shown in cases if applies), _STATES[node.state])

@@ -14,7 +14,7 @@ from hvgui.gui.shell.tour.steps import Chapter
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.theme import set_role, set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, grid_layout, hbox, link_button, show_first, vbox
+from hvgui.gui.widgets.controls import Label, Spacer, WrappedLabel, grid_layout, hbox, link_button, show_first, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 
@@ -37,7 +37,7 @@ class ContentsPage(QWidget):
             keep_space(link)
             grid.addWidget(Label(str(number), chapters, tone=Ink.MUTED), number, 0, Qt.AlignmentFlag.AlignRight)
             grid.addWidget(link, number, 1, Qt.AlignmentFlag.AlignLeft)
-        self.setLayout(vbox(title, WrappedLabel(about, self, role="lead"), Gap(6), chapters, margins=0, spacing=8))
+        self.setLayout(vbox(title, WrappedLabel(about, self, role="lead"), Spacer(6), chapters, margins=0, spacing=8))
 
     def _choose(self, chapter: Chapter) -> None:
         self.chosen.emit(chapter)
@@ -81,7 +81,7 @@ class ChapterPage(QWidget):
         self._title = WrappedLabel(parent=self, role="title", name="tour title")
         self._idea = WrappedLabel(parent=self, role="lead", name="tour idea")
         self.rows = [_StepRow(self) for _ in range(max(len(chapter.steps) for chapter in CHAPTERS))]
-        self.setLayout(vbox(self._title, Gap(8), self._idea, Gap(14), *self.rows, margins=0, spacing=0))
+        self.setLayout(vbox(self._title, Spacer(8), self._idea, Spacer(14), *self.rows, margins=0, spacing=0))
 
     def show_chapter(self, chapter: Chapter, step_number: int, caption: str, note: str) -> None:
         """Show a chapter at one of its steps."""

@@ -108,15 +108,15 @@ def _lacks_capacity(result: LossResult) -> bool:
 
 
 def _failure_consequence(cluster: Cluster, node: NodeId, result: LossResult) -> str:
-    condition = f"If {cluster.nodes[node].name} fails,"
+    if_clause = f"If {cluster.nodes[node].name} fails,"
     if result.stopped:
-        stopping = f"{condition} the cluster stops {some_vms(cluster, list(result.stopped))} to make room"
+        stopping = f"{if_clause} the cluster stops {some_vms(cluster, list(result.stopped))} to make room"
         if result.offline:
             return f"{stopping}, and {_offline_clause(cluster, result)}."
         return f"{stopping}."
     if result.offline:
-        return f"{condition} {_offline_clause(cluster, result)}."
-    return f"{condition} {result.why}."
+        return f"{if_clause} {_offline_clause(cluster, result)}."
+    return f"{if_clause} {result.why}."
 
 
 def _offline_clause(cluster: Cluster, result: LossResult) -> str:

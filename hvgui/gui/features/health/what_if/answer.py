@@ -125,7 +125,7 @@ def _words_of_verdict(
     statement = report.node_failure if is_single and report and report.is_complete else None
     if statement is None or statement.reasons:
         return headline, quiet_line
-    # This is what the overview says, with its condition if the peak load wasn't measured.
+    # This is what the overview says, with its reservation if the peak load wasn't measured.
     if statement.at_present_load:
         return statement.title, f"{headline}. {PEAK_NOT_MEASURED}"
     return statement.title, f"{headline}."

@@ -27,7 +27,7 @@ from hvgui.gui.features.new_lab.create_lab.servers import DomainSection, Servers
 from hvgui.gui.features.new_lab.create_lab.storage import StorageSection
 from hvgui.gui.features.new_lab.create_lab.vm_types import VmTypesSection
 from hvgui.gui.widgets.controls import (
-    Gap,
+    Spacer,
     spring,
     vbox,
 )
@@ -70,7 +70,7 @@ class LabForm(QWidget):
         for section in folded:
             self.folds.append(Fold(section, self))
             yield
-        self.setLayout(vbox(self.basics, Gap(12), *self.folds, spring(), margins=0, spacing=4))
+        self.setLayout(vbox(self.basics, Spacer(12), *self.folds, spring(), margins=0, spacing=4))
         self._show_plan(FIRST_PLAN)
         self._on_changed()
         for section in folded:

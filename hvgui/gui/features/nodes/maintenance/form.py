@@ -29,7 +29,7 @@ from hvgui.gui.features.nodes.maintenance.protection import Protection, Protecti
 from hvgui.gui.features.nodes.maintenance.remembered import no_upgrade
 from hvgui.gui.features.nodes.maintenance.time_fields import WindowFields, make_narrow, minutes_field
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Gap, WrappedLabel, discard, hbox, heading_for, link_button, spring, vbox
+from hvgui.gui.widgets.controls import Spacer, WrappedLabel, discard, hbox, heading_for, link_button, spring, vbox
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number
 from hvgui.gui.widgets.forms.form_page import add_row, rows_layout
@@ -160,10 +160,10 @@ class MaintenanceForm(QWidget):
         nodes_heading = heading_for(self._node_list.list, tr("&Nodes, in this order"))
         self.setLayout(
             vbox(
-                *(self.title, Gap(2), self.mode, times, Gap(4), self.moves_back, self.waits, Gap(6)),
-                *(protected_heading, self.protected, self._protection_area, Gap(4)),
+                *(self.title, Spacer(2), self.mode, times, Spacer(4), self.moves_back, self.waits, Spacer(6)),
+                *(protected_heading, self.protected, self._protection_area, Spacer(4)),
                 *(unmovable_heading, self.unmovable),
-                *(self._other_choices.heading, self._other_choices.layout, Gap(2)),
+                *(self._other_choices.heading, self._other_choices.layout, Spacer(2)),
                 hbox(nodes_heading, spring(), select_all, select_none, spacing=10),
                 (self.nodes, 1),
                 margins=0,

@@ -31,7 +31,7 @@ from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Gap, Label, heading_for, vbox
+from hvgui.gui.widgets.controls import Label, Spacer, heading_for, vbox
 from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.requests.core.request import node_name
 from hvgui.requests.vms.create_and_delete import NewVm, new_machine
@@ -239,8 +239,8 @@ class NewVmPicture(QWidget):
         self.space_bar = SpaceBar(bar_lines=2.2)
         self._targets = QWidget()
         heading = heading_for(targets, tr("Node, best first"))
-        self._targets.setLayout(vbox(heading, (targets, 1), Gap(8), margins=0, spacing=4))
-        bars = (self.memory_bar, Gap(12), self._space_title, self.space_bar)
+        self._targets.setLayout(vbox(heading, (targets, 1), Spacer(8), margins=0, spacing=4))
+        bars = (self.memory_bar, Spacer(12), self._space_title, self.space_bar)
         self._column = vbox((self._targets, 1), *bars, margins=0, spacing=4)
         self._column.addStretch(0)
         self.setLayout(self._column)

@@ -19,7 +19,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.memory.draft import MemoryDraft, check_changes, draft_of, refused_settings
 from hvgui.gui.features.vms.memory.edits import entered_key
 from hvgui.gui.features.vms.memory.job import MemoryJob
-from hvgui.gui.features.vms.memory.restart_rule import RestartRule
+from hvgui.gui.features.vms.memory.restart_note import RestartNote
 from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import Refresh
@@ -114,13 +114,13 @@ class MemoryForm(FormPage):
     def _lay_out(self) -> None:
         state = Explanation(self._introduction, role="", name="vm state")
         self.add_rows((state, Explanation(self._unread_text, name="not read"), self.shown, *self._setting_names))
-        self._restart_rule = RestartRule()
+        self._restart_note = RestartNote()
         self.start = push_button("", "start vm", self._start_vm)
         # A drop-down list asks for more width than the form has.
         for box in (self.shown, self.trial.pattern):
             box.control.setMinimumWidth(self.startup.control.minimumWidth())
         self.column.setSpacing(12)
-        self.column.addWidget(self._restart_rule)
+        self.column.addWidget(self._restart_note)
         self.column.addWidget(self.start, 0, Qt.AlignmentFlag.AlignLeft)
         for widget in (_separator(), self.trial):
             self.column.addWidget(widget)
@@ -242,7 +242,7 @@ class MemoryForm(FormPage):
                     field.value = values[name]
             self._fill_dynamic_box()
         self.refresh()
-        self._restart_rule.show_rule(self._job.cluster, vm)
+        self._restart_note.show_note(self._job.cluster, vm)
 
     def _fill_dynamic_box(self) -> None:
         modes = self._edits.dynamic_modes(self._job.cluster, self._existing_vms())

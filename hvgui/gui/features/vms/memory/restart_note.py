@@ -14,24 +14,24 @@ from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.checks.memory_checks import resizes_while_running
 
 
-class RestartRule(QWidget):
+class RestartNote(QWidget):
     """A sentence beside a lock."""
 
     def __init__(self) -> None:
         super().__init__()
         lock = ToneIcon(self, "lock", pixels=16)
-        self._rule = WrappedLabel(tone=Ink.MUTED, name="needs the VM off")
-        self.setLayout(hbox(vbox(lock, spring()), (vbox(self._rule, spring()), 1), margins=0, spacing=6))
+        self._label = WrappedLabel(tone=Ink.MUTED, name="needs the VM off")
+        self.setLayout(hbox(vbox(lock, spring()), (vbox(self._label, spring()), 1), margins=0, spacing=6))
         self.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Maximum)
 
-    def show_rule(self, cluster: Cluster, vm: VirtualMachine) -> None:
-        """Show the rule for a VM. One that is off has none."""
-        rule = _restart_rule(cluster, vm)
-        self._rule.setText(rule)
-        self.setVisible(bool(rule))
+    def show_note(self, cluster: Cluster, vm: VirtualMachine) -> None:
+        """Show the note for a VM. One that is off has none."""
+        note = _restart_note(cluster, vm)
+        self._label.setText(note)
+        self.setVisible(bool(note))
 
 
-def _restart_rule(cluster: Cluster, vm: VirtualMachine) -> str:
+def _restart_note(cluster: Cluster, vm: VirtualMachine) -> str:
     """Say what this release allows only while the VM is off."""
     if vm.state in (VmState.OFF, VmState.CRITICAL):
         return ""
