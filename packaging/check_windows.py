@@ -34,6 +34,7 @@ Parts = dict[str, Callable[[], str | None]]
 QUICK_TESTS = ("-m", "not thorough")
 ALL_TESTS = ("-m", "thorough or not thorough")
 DIALOG_STORIES = (
+    "tests/stories/test_four_dialogs.py",
     "tests/stories/migration/test_live_migration.py",
     "tests/stories/storage/test_add_disk.py",
     "tests/stories/vms/test_dynamic_memory_dialog.py",

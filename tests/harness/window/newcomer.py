@@ -1,4 +1,4 @@
-"""A user who clicks through a whole story. Simulated time only passes when the story skips ahead."""
+"""A user who clicks through a whole story. `tests/stories/test_four_dialogs.py` shows how."""
 
 from __future__ import annotations
 
@@ -6,15 +6,21 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QAbstractButton, QWidget
+from PySide6.QtWidgets import QAbstractButton, QCheckBox, QLineEdit, QTreeWidget, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.graphs.live_chart import LiveChart
+from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.lab.forecasts.preview import Preview
+from tests.harness.window.live_dialogs import assert_moves, right_click
 
 W = TypeVar("W", bound=QWidget)
 CREEPING = 1e-9
@@ -23,7 +29,7 @@ _MAX_SKIPS = 400
 
 
 class Newcomer:
-    """Starts on the start page."""
+    """Starts on the start page or in a lab. After `opens`, simulated time only passes when the story skips ahead."""
 
     def __init__(self, qtbot: QtBot, app: Application) -> None:
         self.qtbot, self.app = qtbot, app
@@ -39,6 +45,9 @@ class Newcomer:
 
     def vm(self, name: str) -> VirtualMachine:
         return next(vm for vm in self.cluster.vms.values() if vm.name == name)
+
+    def vm_names(self) -> set[str]:
+        return {vm.name for vm in self.cluster.vms.values()}
 
     def node(self, name: str) -> Node:
         return next(node for node in self.cluster.nodes.values() if node.name == name)
@@ -76,6 +85,64 @@ class Newcomer:
         self.until(found)
         self.qtbot.mouseClick(found()[-1], Qt.MouseButton.LeftButton)
 
+    def right_clicks(self, vm: str, entry: str) -> None:
+        """Right-click a VM in the tree, and click an entry of its menu."""
+        right_click(self.qtbot, self.app, vm_ref(self.vm(vm).id), entry)
+
+    def types(self, label: str, text: str) -> None:
+        """Replace the text in the field with this label."""
+        field = self._labeled(QLineEdit, label)
+        field.setFocus()
+        field.selectAll()
+        self.qtbot.keyClicks(field, text)
+
+    def turns_on(self, label: str) -> None:
+        """Select the check box with this label, unless it's selected already."""
+        box = self._labeled(QCheckBox, label)
+        if not box.isChecked():
+            self.qtbot.keyClick(box, Qt.Key.Key_Space)
+
+    def selects(self, label: str, entry: str) -> None:
+        """Click an entry of the list with this label."""
+        listing = self._labeled(QTreeWidget, label)
+        (item,) = listing.findItems(entry, Qt.MatchFlag.MatchExactly)
+        listing.scrollToItem(item)
+        place = listing.visualItemRect(item).center()
+        self.qtbot.mouseClick(listing.viewport(), Qt.MouseButton.LeftButton, pos=place)
+
+    def presses(self, label: str) -> None:
+        """Click the button with this label."""
+        self.qtbot.mouseClick(self._labeled(QAbstractButton, label), Qt.MouseButton.LeftButton)
+
+    def _labeled(self, kind: type[W], label: str) -> W:
+        """Wait until the open job has a visible and enabled control with this label."""
+        dialog = self.sees(JobDialog)
+
+        def controls() -> dict[str, W]:
+            usable = (control for control in dialog.findChildren(kind) if control.isVisible() and control.isEnabled())
+            return {_label_of(control): control for control in usable}
+
+        def check() -> None:
+            assert label in controls(), list(controls())
+
+        self.qtbot.waitUntil(check)
+        return controls()[label]
+
+    def reads_forecast(self, dialog: JobDialog) -> Preview:
+        """Wait until the dialog shows the forecast for what is in its form, and return that."""
+        self.until(lambda: dialog.job.forecast.is_current)
+        dialog.redraw()
+        return dialog.job.forecast.preview
+
+    def sees_moving(self, chart: LiveChart) -> None:
+        """Wait until a graph is visible, and has drawn new values."""
+        self.until(lambda: chart.canvas is not None and chart.canvas.isVisible())
+        assert_moves(self.qtbot, chart)
+
+    def skips_to_end_of(self, dialog: JobDialog) -> None:
+        """Let the clock run fast until the dialog's job has ended."""
+        self.skips_until(lambda: dialog.job.phase.is_over)
+
     def opens(self, button: str, lab: str) -> None:
         """Click a button that opens a new lab, and take over its clock."""
         before = self.app.bridge
@@ -108,3 +175,10 @@ class Newcomer:
                 return
             self.skips_to(self.bridge.time_ns + seconds * NANOSECONDS)
         raise AssertionError("it never happened")
+
+
+def _label_of(control: QWidget) -> str:
+    """Return a button's text, or the caption that a screen reader gives another control."""
+    if isinstance(control, QAbstractButton):
+        return without_mnemonic(control.text())
+    return control.accessibleName()

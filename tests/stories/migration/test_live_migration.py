@@ -152,29 +152,26 @@ def writing_vm(working_set_bytes: int, bytes_per_second: float) -> ClusterRecord
     return small_record((vm,))
 
 
-@pytest.mark.quick_cases("article-lab-FS01")
-@pytest.mark.parametrize(("lab", "name"), [("article-lab", "FS01"), ("todays-business", "APP02")])
-def test_migration_from_right_click_to_result(
-    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], lab: str, name: str
+@pytest.mark.thorough
+def test_graphs_stay_in_view_and_agree_with_the_engine_in_every_phase(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
 ) -> None:
-    app = furnished(sample(lab))
-    vm = next(one for one in cluster_of(app).vms.values() if one.name == name)
+    app = furnished(sample("article-lab"))
+    vm = next(one for one in cluster_of(app).vms.values() if one.name == "FS01")
     right_click(qtbot, app, vm_ref(vm.id), "Live migrate...")
     dialog = visible_widget(app, MigrateDialog)
     graphs, session = dialog.graphs, dialog.bridge.session
 
     def assert_all_in_view() -> None:
         """This is the dialog's smallest first size. On a screen of 1280x800 it has more room."""
-        for chart in (*([graphs.buffer] if vm.clients.video else []), graphs.network, graphs.memory):
+        for chart in (graphs.buffer, graphs.network, graphs.memory):
             graphs.buttons[chart].click()
             assert_in_view(qtbot, dialog, chart, 100)
         assert graphs.passes.plot_area.height() >= 150
         assert _is_in_view(graphs.passes)
         assert _is_in_view(dialog.page.form.targets if dialog.job.phase is JobPhase.DRAFTING else dialog.page.steps)
-        if vm.clients.video or dialog.job.parts:
-            picture = dialog.page.clients.picture
-            assert _is_in_view(picture)
-            assert (picture.state.video is None) == (vm.clients.video is None)
+        assert _is_in_view(dialog.page.clients.picture)
+        assert dialog.page.clients.picture.state.video is not None
 
     # Before the click, the forecast is dashed.
     qtbot.waitUntil(lambda: graphs.memory.is_open)
@@ -186,10 +183,9 @@ def test_migration_from_right_click_to_result(
     assert not any(bar.sent for bar in graphs.passes.bars)
     why = " ".join(dialog.answer.brief.details[1].lines)
     speed = dialog.answer.brief.details[1].lines[-1]
-    assert ("Compression and skipping empty memory" in speed) == (lab == "todays-business")
+    assert "Compression" not in speed
     assert "empty memory" in why
-    assert ("That's the full speed of the link." in speed) == (lab == "article-lab")
-    assert speed.startswith("Memory is sent at 1.2 GB/s") == (lab == "todays-business")
+    assert "That's the full speed of the link." in speed
     # The click starts the clock. The end that the verdict names is that of the dashed line.
     session.set_speed(2.0)
     press(qtbot, dialog)
@@ -525,6 +521,9 @@ def test_compression_and_the_scale_are_named_and_the_estimate_is_behind_why(
     assert "estimate" not in _verdict(dialog)
     lines = [line for detail in dialog.answer.brief.details for line in detail.lines]
     assert "The speed above 10 Gbit/s is an estimate." in lines
+    assert any(
+        re.match(r"Memory is sent at [\d.]+ GB/s.*Compression and skipping empty memory", line) for line in lines
+    )
     dialog.buttons.main.click()
     room.play(5.0)
     room.until(lambda: "/s compressed" in _verdict(dialog))

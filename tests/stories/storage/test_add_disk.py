@@ -1,4 +1,4 @@
-"""The Add disk dialog, from the right-click to the result."""
+"""The Add disk dialog in detail. Its main story is in `test_four_dialogs.py`."""
 
 from __future__ import annotations
 
@@ -80,10 +80,10 @@ def opened(app, name="FS01"):
     return visible_widget(app, AddDiskDialog)
 
 
-@pytest.mark.quick_cases("article-lab-FS01")
-@pytest.mark.parametrize(("lab", "name"), [("article-lab", "FS01"), ("todays-business", "SQL01")])
-def test_new_disk_is_forecast_added_and_measured(qtbot, furnished, lab, name):
-    app = furnished(sample(lab))
+@pytest.mark.thorough
+def test_graph_of_the_new_disk_agrees_with_its_forecast_and_with_the_engine(qtbot, furnished):
+    app = furnished(sample("article-lab"))
+    name = "FS01"
     vm, bridge = vm_named(app, name), app.bridge
     right_click(qtbot, app, vm_ref(vm.id), "Add disk...")
     dialog = visible_widget(app, AddDiskDialog)

@@ -1,4 +1,4 @@
-"""The Dynamic Memory dialog from the right-click to the result."""
+"""The Dynamic Memory dialog in detail. Its main story is in `test_four_dialogs.py`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QPushButton
 
-from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
@@ -130,6 +129,7 @@ def assert_ends_at_the_engines_values(qtbot, dialog):
     assert layers == pytest.approx(sample_.node_memory_bytes[vm.owner])
 
 
+@pytest.mark.thorough
 def test_balloon_inflates_in_the_test_lab_as_the_guide_says(qtbot, furnished):
     page = shipped_file("guide/2-virtual-machines/4-memory-and-processors.md").read_text(encoding="utf-8")
     app = furnished(sample(newest_edition("article-lab")))
@@ -189,7 +189,7 @@ def test_one_click_squeezes_a_vm_that_is_at_its_minimum(qtbot, furnished):
 
 
 @pytest.mark.thorough
-def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot, furnished):
+def test_static_vm_is_offered_limits_and_a_restart_and_then_a_balloon(qtbot, furnished):
     app = furnished(sample("todays-business"))
     dialog = opened(qtbot, app, "WEB01")
     says(qtbot, dialog, "WEB01 has static memory")
@@ -204,15 +204,10 @@ def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot
     assert main_button(dialog).text() == "&Restart and apply"
     script = dialog.buttons.powershell.commands
     assert script.index("Stop-VM") < script.index("24576MB") < script.rindex("Start-")
-    foretold = dialog.graphs.chart.curve("Assigned").forecast[1][-1]
     press(qtbot, dialog)
-    assert_moves(qtbot, dialog.graphs.chart)
     says(qtbot, dialog, "WEB01 was down. The new settings were applied.")
-    until(qtbot, lambda: named(app, "WEB01").assigned_bytes == pytest.approx(foretold, rel=0.08))
+    until(qtbot, lambda: dialog.graphs.gauge.shares.balloon_bytes > GIB)
     assert_ends_at_the_engines_values(qtbot, dialog)
-    assert named(app, "WEB01").memory.settings == MemorySettings(8 * GIB, 3 * GIB, 24 * GIB, dynamic=True)
-    assert dialog.graphs.gauge.shares.balloon_bytes > GIB
-    assert dialog.job.phase is JobPhase.DONE
     assert "HOST1 has enough memory even if the other VMs reach their maximum." in label_text(dialog, "trial note")
     assert dialog.form.trial.squeeze.text() == "&Inflate balloon"
     assert dialog.graphs.node_bar.isVisible()

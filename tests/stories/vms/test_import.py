@@ -1,4 +1,4 @@
-"""Import with new ID, from the right-click to the result: copied, restored, canceled, refused."""
+"""Import with new ID in detail: copied, restored, canceled, refused. Its main story is in `test_four_dialogs.py`."""
 
 from __future__ import annotations
 
@@ -151,12 +151,12 @@ def _lines(tree: QTreeWidget) -> list[list[str]]:
 _OF_2008, _OF_TODAY = ("article-lab", "TEST01", "TEST02"), ("todays-business", "DC01", "DC05")
 
 
-@pytest.mark.quick_cases("article-lab-TEST01-TEST02-export")
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("lab", "name", "new_name", "entry"),
-    [(*_OF_2008, "export"), (*_OF_TODAY, "VM"), *short_or_long([], [(*_OF_2008, "VM"), (*_OF_TODAY, "export")])],
+    [(*_OF_2008, "export"), (*_OF_TODAY, "export"), *short_or_long([], [(*_OF_2008, "VM"), (*_OF_TODAY, "VM")])],
 )
-def test_import_from_right_click_to_running_copy(
+def test_cards_graph_and_tasks_agree_with_the_imported_copy(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path, *, lab: str, name: str, new_name: str, entry: str
 ) -> None:
     app = furnished(sample(lab))
