@@ -70,7 +70,7 @@ SUBJECTS = {
     "pool": Subject(("cluster/rules/storage/pool_health.py",), ("tests/cluster/rules",)),
     "runbook": Subject(
         tuple(f"exchange/runbook/{name}.py" for name in ("guards", "request_guards", "vm_guards", "plan")),
-        ("tests/exchange/runbook/test_check_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
+        ("tests/exchange/runbook/test_guard_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
     ),
     "gate": Subject(
         tuple(f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "outdating", "cautions")),

@@ -38,7 +38,7 @@ def _open(app, node, command, kind):
         (1, "vm.add-disk", AddDiskDialog, "The guest is assumed to run Windows."),
     ],
 )
-def test_verdict_names_what_is_assumed(qtbot, app, node, command, kind, words):
+def test_answer_names_what_is_assumed(qtbot, app, node, command, kind, words):
     dialog = _open(app, node, command, kind)
     qtbot.waitUntil(lambda: words in str(dialog.answer.brief) + label_text(dialog, "verdict"))
 

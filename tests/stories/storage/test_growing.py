@@ -37,7 +37,7 @@ def vm_named(app, name):
     return next(vm for vm in cluster_of(app).vms.values() if vm.name == name)
 
 
-def until_verdict(qtbot, dialog, text):
+def until_answer(qtbot, dialog, text):
     def says():
         assert text in " ".join(dialog.answer.text.splitlines())
 
@@ -57,7 +57,7 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     qtbot.waitUntil(lambda: app.bridge.time_ns >= 60 * 10**9)
     dialog = opened(app, disk_ref(vm.id, vm_named(app, "SQL01").disks[-1].slot), "vm.expand-disk", ExpandDiskDialog)
     dialog.form["disk size"].value = 3 * GIB
-    until_verdict(qtbot, dialog, " s in all, ")
+    until_answer(qtbot, dialog, " s in all, ")
     assert "the new 2 GB are written" in str(dialog.answer.brief.details)
     assert_in_view(qtbot, dialog, chart_of(dialog))
     assert "+ 2 GB" in dialog.guest_disk.accessibleDescription()
@@ -66,19 +66,19 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     assert "Resize-VHD" in dialog.buttons.powershell.commands
     app.bridge.session.set_speed(60)
     press(qtbot, dialog)
-    until_verdict(qtbot, dialog, "The disk was expanded to 3 GB F: has")
+    until_answer(qtbot, dialog, "The disk was expanded to 3 GB F: has")
     assert vm_named(app, "SQL01").disks[-1].size_bytes == 3 * GIB
     qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled)
     run_command(app, "edit.undo")
-    until_verdict(qtbot, dialog, "SQL01 will see 3 GB")
-    until_verdict(qtbot, dialog, " s in all, ")
+    until_answer(qtbot, dialog, "SQL01 will see 3 GB")
+    until_answer(qtbot, dialog, " s in all, ")
     # At the speed of real time, this would take many minutes.
     app.bridge.session.set_speed(1)
     dialog.form["disk size"].value = 4 * TIB
     press(qtbot, dialog)
     qtbot.waitUntil(dialog.buttons.stop.isEnabled)
     press(qtbot, dialog, "cancel job")
-    until_verdict(qtbot, dialog, "was canceled. The disk keeps its size.")
+    until_answer(qtbot, dialog, "was canceled. The disk keeps its size.")
 
 
 @pytest.mark.thorough
@@ -87,7 +87,7 @@ def test_vm_of_2008_r2_is_shut_down_first(qtbot, furnished):
     select_object(app, vm_ref(vm_named(app, "FS01").id))
     run_command(app, "vm.expand-disk")
     dialog = visible_widget(app, ExpandDiskDialog)
-    until_verdict(qtbot, dialog, "requires Windows Server 2012 R2 or later")
+    until_answer(qtbot, dialog, "requires Windows Server 2012 R2 or later")
     assert not main_button(dialog).isEnabled()
     app.bridge.session.set_speed(600)
     press(qtbot, dialog, "remedy")
@@ -102,7 +102,7 @@ def test_extension_into_the_reserve_opens_with_a_possible_size_and_a_warning(qtb
     app.window.context.bridge.ask(ExtendVolume(volume.id, largest_bytes))
     qtbot.waitUntil(lambda: cluster_of(app).volumes[volume.id].size_bytes == largest_bytes)
     dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend", RequestDialog)
-    until_verdict(qtbot, dialog, "of its reserve")
+    until_answer(qtbot, dialog, "of its reserve")
     assert (dialog.job.why_not_send(), dialog.answer.brief.rating) == ("", Rating.WARNING)
     dialog.reject()
 
@@ -114,18 +114,18 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     drives, volume = len(cluster.pool.drives), next(iter(cluster.volumes.values()))
     node = next(iter(cluster.nodes.values()))
     dialog = opened(app, node_ref(node.id), "pool.add-drives", RequestDialog)
-    until_verdict(qtbot, dialog, "The pool will have room for")
+    until_answer(qtbot, dialog, "The pool will have room for")
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: len(cluster_of(app).pool.drives) == drives + len(cluster.nodes))
     dialog.close()
     dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend", RequestDialog)
     dialog.page["new size"].value = 200 * TIB
-    until_verdict(qtbot, dialog, "the pool has")
+    until_answer(qtbot, dialog, "the pool has")
     assert not main_button(dialog).isEnabled()
     dialog.page["new size"].value = volume.size_bytes + TIB
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: cluster_of(app).volumes[volume.id].size_bytes == volume.size_bytes + TIB)
-    until_verdict(qtbot, dialog, "was extended from 4 TB to 5 TB")
+    until_answer(qtbot, dialog, "was extended from 4 TB to 5 TB")
     dialog.close()
     page = open_settings(app, "memory", node_ref(node.id))
     page["node memory"].value = node.memory_bytes // 2
@@ -142,17 +142,17 @@ def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished)
     app = furnished(sample("hyperconverged"))
     dialog = opened(app, node_ref(0), "pool.add-drives", RequestDialog)
     dialog.form["drive size"].value = 100e9
-    until_verdict(qtbot, dialog, "will have copied")
+    until_answer(qtbot, dialog, "will have copied")
     job = dialog.job
     forecast_seconds = job.forecast.preview.duration_seconds
     assert " more as three-way mirror" in dialog.answer.brief.sentence
     planned = [slot.ref for card in dialog.picture.cards for slot in card.slots if slot.is_planned]
     assert len(planned) == len(cluster_of(app).nodes)
     press(qtbot, dialog)
-    until_verdict(qtbot, dialog, "min in case more drives follow")
+    until_answer(qtbot, dialog, "min in case more drives follow")
     assert [slot.ref for card in dialog.picture.cards for slot in card.slots if slot.is_new] == planned
     app.bridge.skip_to(round(2 * forecast_seconds) * 10**9)
-    until_verdict(qtbot, dialog, " in all")
+    until_answer(qtbot, dialog, " in all")
     times, left = job.bytes_left.line(job.now_seconds)
     assert times[-1] == job.ended_ns / 10**9 == pytest.approx(forecast_seconds, rel=0.2)
     assert left[0] > left[-1] == 0
@@ -165,7 +165,7 @@ def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished)
 def test_only_a_real_pool_copies_at_an_assumed_speed(qtbot, furnished, collected):
     app = furnished(replace(sample("hyperconverged"), collected=collected))
     dialog = opened(app, node_ref(0), "pool.add-drives", RequestDialog)
-    until_verdict(qtbot, dialog, "will have copied")
+    until_answer(qtbot, dialog, "will have copied")
     assert ("only assumed" in dialog.answer.text) is bool(collected)
 
 

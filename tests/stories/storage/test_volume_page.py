@@ -96,7 +96,7 @@ def test_one_undo_takes_back_the_new_volume_and_its_lun(user_of):
 
 
 @pytest.mark.thorough
-def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of):
+def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_status_line(user_of):
     user = user_of(cluster_with(guest_of(0, 800, growth=1e6), guest_of(1, 214), guest_of(2, 10)).record())
     looks_at_volume(user, VOLUME1)
     user.skips_until(lambda: user.cluster.vms[0].lacks_room, 60)

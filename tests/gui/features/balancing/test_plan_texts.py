@@ -50,7 +50,7 @@ def test_skipped_vms_are_listed_with_their_reasons(office_bridge: Bridge) -> Non
     assert "9 → 8 VMs, memory 50 % → 40 %, processors 30 % → 20 %." in details["Before and after"][0]
 
 
-def test_verdict_explains_when_all_vms_are_skipped(office_bridge: Bridge) -> None:
+def test_answer_explains_when_all_vms_are_skipped(office_bridge: Bridge) -> None:
     brief = plan_brief(office_bridge.cluster, plan_over(office_bridge.cluster, moves=0))
     said, tone = brief.summary, brief.rating
     assert said.startswith("No VM can be moved now. ")

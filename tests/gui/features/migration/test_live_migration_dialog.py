@@ -125,7 +125,7 @@ def press(qtbot: QtBot, dialog: QDialog, key: Qt.Key) -> None:
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
 
 
-def _verdict(dialog: MigrateDialog) -> tuple[str, str]:
+def _answer(dialog: MigrateDialog) -> tuple[str, str]:
     dialog.redraw()
     return label_text(dialog, "verdict"), dialog.banner.property("tone")
 
@@ -187,7 +187,7 @@ def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDi
     _, older = context.session.forecasts.pop(0)
     dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
     context.wait_for_forecast_request()
-    assert _verdict(dialog) == ("Calculating the forecast...", "muted")
+    assert _answer(dialog) == ("Calculating the forecast...", "muted")
     request, newer = context.session.forecasts.pop(0)
     assert request == QuickMigrate(vm=VmId(0), to=NodeId(1))
     newer.set_result(forecast_of(live_task(), streams_stalled=1, stall_seconds=38.0, connections_lost=12))
@@ -241,7 +241,7 @@ def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
     assert rows["NODE2"].tone is Rating.BAD
     assert _times_shown(dialog, "it is paused") == 1
     assert not dialog.buttons.main.isEnabled(), "NODE2 is what was chosen"
-    assert _verdict(dialog) == ("NODE2 can't host virtual machines because it is paused. Resume the node.", "bad")
+    assert _answer(dialog) == ("NODE2 can't host virtual machines because it is paused. Resume the node.", "bad")
     dialog.page.form.targets.setCurrentItem(dialog.page.form.targets.topLevelItem(0))
     assert dialog.buttons.main.isEnabled()
     assert dialog.page.form.targets.rows[-1].note == "NODE2 can't host virtual machines because it is paused."
@@ -305,7 +305,7 @@ def test_queued_migration_has_begun_no_step(context: OpenDialogs) -> None:
     dialog.buttons.main.click()
     context.accept()
     context.change(msgspec.structs.replace(live_task(), state=TaskState.QUEUED, phase=Phase.QUEUED, started_ns=None))
-    assert _verdict(dialog) == ("VM00 is waiting in the queue", "accent")
+    assert _answer(dialog) == ("VM00 is waiting in the queue", "accent")
     assert {step.state for step in dialog.page.steps.steps} == {StepState.PENDING}
 
 
@@ -341,7 +341,7 @@ def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDial
         context.session,
         [Frame(NANOSECONDS, Pace(), Changes(ended_tasks=(TaskId(0),)), ended_tasks=(ended,))],
     )
-    assert _verdict(dialog) == ("VM00 runs on at NODE1.", "accent")
+    assert _answer(dialog) == ("VM00 runs on at NODE1.", "accent")
     assert not any(line.happened for line in figures_of(dialog.job))
     assert [step.state for step in dialog.page.steps.steps[:3]] == [
         StepState.DONE,
@@ -366,7 +366,7 @@ def test_refusal_shows_its_message(context: OpenDialogs) -> None:
     _, future = context.session.asked.pop(0)
     future.set_result(Receipt(accepted=False, problems=(Problem("paused", "NODE2 is paused.", "Resume the node."),)))
     context.bridge.tick()
-    assert _verdict(dialog) == ("NODE2 is paused. Resume the node.", "bad")
+    assert _answer(dialog) == ("NODE2 is paused. Resume the node.", "bad")
     assert dialog.buttons.cancel.text() == "Close"
 
 
@@ -382,7 +382,7 @@ def test_a_lab_that_closes_before_it_answers(context: OpenDialogs, how: str) -> 
         future.set_exception(OSError("The disk is full."))
     context.bridge.tick()
     expected = {"cancelled": "The lab was closed before the request was completed.", "failed": "The disk is full."}
-    assert _verdict(dialog) == (expected[how], "bad")
+    assert _answer(dialog) == (expected[how], "bad")
 
 
 def test_the_vm_vanishes_while_the_form_is_open(context: OpenDialogs) -> None:
@@ -399,7 +399,7 @@ def test_the_link_is_cut_while_the_form_is_open(context: OpenDialogs) -> None:
     context.change(*links)
     dialog.page.recheck()
     assert not dialog.buttons.main.isEnabled()
-    assert _verdict(dialog)[0].startswith("No network connects NODE1 and NODE2.")
+    assert _answer(dialog)[0].startswith("No network connects NODE1 and NODE2.")
     assert _network(dialog) == "Automatic (no common network)"
 
 
@@ -408,7 +408,7 @@ def test_the_engine_crashes_while_the_dialog_is_open(context: OpenDialogs) -> No
     crash = Event(1, 0, Level.ERROR, "engine-crash", "The engine stopped; the lab is as of its last commit.")
     play(context.bridge, context.session, [Frame(0, Pace(), events=(crash,))])
     assert not dialog.buttons.main.isEnabled()
-    assert _verdict(dialog) == ("The engine stopped; the lab is as of its last commit.", "bad")
+    assert _answer(dialog) == ("The engine stopped; the lab is as of its last commit.", "bad")
 
 
 @pytest.mark.quick_cases("False")
@@ -437,7 +437,7 @@ def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs
     future: Future[Forecast] = context.session.forecasts.pop(0)[1]
     future.set_exception(RuntimeError("the worker died"))
     context.bridge.tick()
-    assert _verdict(dialog)[0] == "No forecast available: the worker died."
+    assert _answer(dialog)[0] == "No forecast available: the worker died."
     assert dialog.buttons.main.isEnabled()
 
 
@@ -466,7 +466,7 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(dialogs_of: Callable[[
     assert dialog.page.list is not None
     assert dialog.page.form.choices.queue
     context.forecast()
-    assert _verdict(dialog) == ("Calculating the forecast for 3 VMs...", "muted"), "one VM's forecast says too little"
+    assert _answer(dialog) == ("Calculating the forecast for 3 VMs...", "muted"), "one VM's forecast says too little"
     dialog.buttons.main.click()
     assert [request.vm for request, _ in context.session.asked] == [0, 1, 2]
     assert all(request.queue for request, _ in context.session.asked)
@@ -502,7 +502,7 @@ def test_a_vm_that_is_on_the_target_already_is_no_problem(dialogs_of: Callable[[
     dialog = dialogs_of(msgspec.structs.replace(record, vms=(there, record.vms[1]))).open(vms=2, target=1)
     assert dialog.page.list is not None
     assert dialog.page.list.rows()[0].status == "Already there"
-    assert (dialog.buttons.main.text(), _verdict(dialog)[1]) == ("&Migrate", "muted")
+    assert (dialog.buttons.main.text(), _answer(dialog)[1]) == ("&Migrate", "muted")
     assert dialog.job.shown_vm == VmId(1), "the charts show a VM that will move"
 
 
@@ -559,10 +559,10 @@ def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
 def test_a_warning_doesnt_wait_for_the_forecast(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(LiveMigrate, "check", lambda *_: (warning("late-network", "It takes another network."),))
     dialog = context.open()
-    assert _verdict(dialog) == ("It takes another network.", "warning")
+    assert _answer(dialog) == ("It takes another network.", "warning")
     assert dialog.answer.outcome.text() == "Calculating the forecast..."
     context.forecast()
-    assert _verdict(dialog)[1] == "warning"
+    assert _answer(dialog)[1] == "warning"
 
 
 def test_proposed_node_stays_first_until_another_has_more_stars() -> None:
@@ -596,11 +596,11 @@ def test_result_keeps_the_caveat_on_memory_that_was_not_read(
     dialog = context.open()
     context.forecast()
     caveat = "the inventory doesn't specify the memory of VM00"
-    assert caveat in _verdict(dialog)[0]
+    assert caveat in _answer(dialog)[0]
     dialog.buttons.main.click()
     context.accept()
     play(context.bridge, context.session, [list(Script(live_task(), vm).frames())[-1]])
-    text, tone = _verdict(dialog)
+    text, tone = _answer(dialog)
     assert text == "VM00 moved to NODE2"
     assert caveat in dialog.banner.outcome.text()
     assert tone == "muted"

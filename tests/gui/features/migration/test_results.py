@@ -68,7 +68,7 @@ def test_range_is_omitted_when_both_ends_look_the_same() -> None:
         ),
     ],
 )
-def test_verdict_is_in_the_future_tense(changes: dict[str, object], kind: TaskKind, sentence: str, tone: str) -> None:
+def test_answer_is_in_the_future_tense(changes: dict[str, object], kind: TaskKind, sentence: str, tone: str) -> None:
     brief = brief_before(forecast_of(live_task(), **changes), kind, "VM", "N")
     said = brief.text.replace("\nVM moves to N.", f": {brief.figures_text.removeprefix('43 s in all, ')}")
     assert (said, brief.rating.value) == (sentence, tone)

@@ -80,7 +80,9 @@ def test_the_filter_of_the_tree_dims_other_tiles(window: MainWindow, tab: Overvi
 
 
 @pytest.mark.thorough
-def test_a_verdict_gives_its_reason_and_leads_to_its_tab(qtbot: QtBot, window: MainWindow, tab: OverviewTab) -> None:
+def test_a_status_item_gives_its_reason_and_leads_to_its_tab(
+    qtbot: QtBot, window: MainWindow, tab: OverviewTab
+) -> None:
     assert window.panes is not None
     item_row = window.panes.page.status_line.item_row
     window.panes.cluster_view.health.stop()  # Its findings would come first in the line.
@@ -133,7 +135,7 @@ def test_line_says_that_a_finding_is_gone_only_in_the_lab() -> None:
     assert (first.tone, first.text, first.tab) == (Rating.BAD, "2 findings only in the real cluster", "health")
 
 
-def test_the_most_serious_verdict_comes_first_and_good_news_last() -> None:
+def test_the_most_serious_status_item_comes_first_and_good_news_last() -> None:
     cluster = _cluster(small_vm(0, 0), small_vm(1, 1, VmState.PAUSED_CRITICAL))
     volume = cluster.volumes[VolumeId(0)]
     cluster.put(replace(volume, used_bytes=volume.size_bytes * 88 // 100))

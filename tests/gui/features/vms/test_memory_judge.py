@@ -47,7 +47,7 @@ from tests.harness.inventories.less_knowledge import OMISSIONS
         ((1,), (3,), (0,), "warning", "is out of memory"),
     ],
 )
-def test_verdict_names_what_holds_the_vm_back(assigned, demand, free, tone, text):
+def test_remark_names_what_holds_the_vm_back(assigned, demand, free, tone, text):
     vm = dynamic_guest(0)
     settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
     vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=int(assigned[0] * GIB))

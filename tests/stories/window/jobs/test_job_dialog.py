@@ -164,7 +164,7 @@ def test_fields_keep_their_width_when_an_opened_section_is_scrolled_into_view(qt
 
 
 @pytest.mark.thorough
-def test_icon_of_the_verdict_follows_the_theme(qtbot, app, dialog):
+def test_icon_of_the_answer_follows_the_theme(qtbot, app, dialog):
     (sign,) = dialog.banner.findChildren(ToneIcon)
 
     def shows_good() -> bool:

@@ -1,7 +1,7 @@
 """Which checks a runbook makes before and after each change, line by line. No PowerShell is needed.
 
 `test_steps.py` runs such lines, and shows that they work. This shows that none is missing, added or different. The long
-ones are in check_lines.txt: after a deliberate change, run this file as a script, and read the difference.
+ones are in guard_lines.txt: after a deliberate change, run this file as a script, and read the difference.
 """
 
 from __future__ import annotations
@@ -84,7 +84,7 @@ from tests.harness.clusters.changed_clusters import (
 from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION
 from tests.harness.engine.pool_labs import pool_record
 
-RECORDED = Path(__file__).with_name("check_lines.txt")
+RECORDED = Path(__file__).with_name("guard_lines.txt")
 OLD = "2008 R2 SP1"
 SYSTEM = VirtualDisk("a.vhdx", GIB, path="C:\\ClusterStorage\\Volume1\\A\\a.vhdx", volume=0)
 LOCAL = VirtualDisk("b.vhdx", GIB, path="D:\\B\\b.vhdx", controller=Controller.SCSI, local_node=NODE2)
