@@ -83,7 +83,7 @@ def _texts_in(value: object) -> Iterator[str]:
 
 
 def made_up_in(lines: Iterable[str], known: Iterable[str]) -> list[str]:
-    """Return the paths that aren't below a known one, and the stand-ins that code would take for paths."""
+    """Return the paths that aren't below a known one, and the placeholders that code would take for paths."""
     texts = literals_and_comments(lines)
     starts = [rf"{re.escape(path)}(\\|$|\.$|\. |,| [a-z])" for path in known]
     unknown = [path for text in texts for path in _PATH.findall(text) if not re.match("|".join(starts), path, re.I)]
