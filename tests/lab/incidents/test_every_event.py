@@ -18,7 +18,7 @@ from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.incident_series import condensed, series_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.writing import write_inventory
-from hvgui.lab.incidents.from_logs import account_writer, forms
+from hvgui.lab.incidents.from_logs import forms
 from hvgui.lab.incidents.from_logs.account import account_of_logs
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 from tests.harness.answers.jumbled_logs import RECORD, fitting_fields, jumbled_excerpts
@@ -146,13 +146,12 @@ def test_known_error_codes_are_said_in_words(number: int, fields: tuple[str, ...
     assert event_sentence(logs.told().events[0]).endswith(words)
 
 
-def test_quick_account_of_a_guests_restart_equals_the_general_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_each_crash_of_a_guest_is_an_outage_that_ends_with_its_next_start() -> None:
     logs = WrittenLogs("NODE1 NODE2")
     vm = RECORD.vms[0]
     for turn, (crash, start) in enumerate(product((18590, 18560, 18617), (18514, 18512, 18500, 18596))):
         logs.add(1000 * turn, "NODE1", crash, vm.name, vm.guid, "0x7e")
         logs.add(1000 * turn + 5 * turn, ("NODE1", "NODE2")[turn % 2], start, vm.name, vm.guid)
-    quick = logs.told(cluster=Cluster(RECORD))
-    monkeypatch.setattr(account_writer, "_is_plain_restart", lambda _: False)
-    assert quick == logs.told(cluster=Cluster(RECORD))
-    assert len(quick.outages) == 12
+    outages = logs.told(cluster=Cluster(RECORD)).outages
+    assert [(outage.ended_ns - outage.began_ns) // 10**9 for outage in outages] == [5 * turn for turn in range(12)]
+    assert [[stopped.vm for stopped in outage.vms] for outage in outages] == [[vm.id]] * 12

@@ -6,6 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from datetime import datetime, tzinfo
+from functools import reduce
 from itertools import pairwise
 
 from msgspec.structs import replace
@@ -114,17 +115,13 @@ class LogAccountWriter:
                 claimed.update(failure.first_signs, failure.evidence)
         # What belongs to one incident says nothing about another one of that time.
         self._surroundings = [entry for entry in self._logs.of(*_SURROUNDINGS) if entry not in claimed]
+        # A guest in a crash loop has thousands of small accounts: `tests/bench/event_floods.py` times them.
         return [self._account(kind, failures) for kind, failures in gathered]
 
     def _account(self, kind: IncidentKind, failures: list[LoggedFailure]) -> IncidentAccount:
-        if failures[0].is_of_guest and _is_plain_restart(failures[0]):
-            return self._guest_restart(failures[0])
-        interruptions = sorted(
-            [interruption for failure in failures for interruption in failure.interruptions], key=BY_BEGINNING
-        )
-        began_ms = min(
-            [failure.began_ms for failure in failures] + [interruption.began_ms for interruption in interruptions]
-        )
+        interruptions = [interruption for failure in failures for interruption in failure.interruptions]
+        interruptions.sort(key=BY_BEGINNING)
+        began_ms = min(map(BY_BEGINNING, [*failures, *interruptions]))
         last_ms = ends.last_known_ms(kind, failures, interruptions)
         cut_off = {failure.name for failure in failures if failure.cause is IncidentCause.CUT_OFF}
         account = IncidentAccount(
@@ -146,7 +143,7 @@ class LogAccountWriter:
             has_all_vms=has_all_vms or self._names_every_vm(interruptions, began_ms, last_ms),
             lost_quorum=any(failure.lost_quorum for failure in failures),
             stopped_seconds=ends.stopped_seconds(failures),
-            blind_spots=self._blind_spots_between(began_ms, last_ms),
+            blind_spots=self.blind_spots(self._logs.coverage.unread(self._logs.node_names, began_ms, last_ms)),
             began_earlier=not failures[0].has_known_beginning and began_ms == failures[0].noticed_ms,
         )
         if self._may_go_on(failures, interruptions, last_ms):
@@ -154,41 +151,6 @@ class LogAccountWriter:
         if kind is IncidentKind.MAINTENANCE:
             return replace(account, ending=ends.maintenance_ending(failures))
         return account
-
-    def _guest_restart(self, crash: LoggedFailure) -> IncidentAccount:
-        """Return what `_account` would, in a third of the time. A guest in a crash loop has thousands of these."""
-        (interruption,) = crash.interruptions
-        restart = crash.evidence[-1]
-        began_ns = self.in_ns(crash.began_ms)
-        ended_ns = self.in_ns(restart.time_ms)
-        part = IncidentPart(
-            kind=crash.kind, name=crash.name, cause=crash.cause, stop_code=crash.stop_code, failed_ns=began_ns
-        )
-        down_seconds = None
-        if interruption.is_timed:
-            down_seconds = (restart.time_ms - crash.began_ms) / SECOND_MS
-        outage = VmOutage(
-            name=crash.name,
-            recovery=interruption.recovery,
-            down_seconds=down_seconds,
-            is_estimate=True,
-            spans=(StateSpan(interruption.states[0].state, began_ns, ended_ns),),
-            ran_on=self._name(interruption.ran_on),
-            came_back_on=self._name(interruption.came_back_on),
-        )
-        return IncidentAccount(
-            key=self._key(crash),
-            kind=IncidentKind.OUTAGE,
-            began_ns=began_ns,
-            ended_ns=ended_ns,
-            parts=(part,),
-            vms=(_with_record(outage, interruption.vm),),
-            evidence=self.evidence.lines(crash.evidence),
-            blind_spots=self._blind_spots_between(crash.began_ms, restart.time_ms),
-        )
-
-    def _blind_spots_between(self, from_ms: int, until_ms: int) -> tuple[BlindSpot, ...]:
-        return self.blind_spots(self._logs.coverage.unread(self._logs.node_names, from_ms, until_ms))
 
     def _key(self, failure: LoggedFailure) -> str:
         """Return an incident's key. It comes from the sign that was read first, which later logs can't change."""
@@ -205,9 +167,8 @@ class LogAccountWriter:
 
     def _may_go_on(self, failures: list[LoggedFailure], interruptions: list[LoggedInterruption], last_ms: int) -> bool:
         """Return whether an incident may still have been in progress when the logs were read."""
-        if any(interruption.recovery is VmRecovery.WAITING for interruption in interruptions) or any(
-            map(ends.is_given_up, failures)
-        ):
+        recoveries = [interruption.recovery for interruption in interruptions]
+        if VmRecovery.WAITING in recoveries or any(map(ends.is_given_up, failures)):
             return True
         if self._logs.coverage.until_ms - last_ms > RECOVERY_MS:
             return False
@@ -248,20 +209,13 @@ class LogAccountWriter:
         return all(coverage.covers(node, WindowsLog.WORKER, began_ms, last_ms) for node in self._logs.node_names)
 
     def _parts(self, failures: list[LoggedFailure], last_ms: int) -> tuple[IncidentPart, ...]:
-        # A part that fails repeatedly is listed once, with its first cause.
-        parts: dict[tuple[IncidentPartKind, str, str], IncidentPart] = {}
-        spans: dict[tuple[IncidentPartKind, str, str], list[StateSpan]] = defaultdict(list)
+        repeats: dict[tuple[IncidentPartKind, str, str], list[IncidentPart]] = {}
         for failure in failures:
-            if failure.is_effect and parts:
+            if failure.is_effect and repeats:
                 continue
             part = self._part(failure, last_ms)
-            key = (part.kind, part.name, part.reached_from)
-            own_spans = part.spans
-            if key in parts:
-                part = _with_repeat(parts[key], part)
-            parts[key] = part
-            spans[key] += own_spans
-        return tuple(replace(part, spans=_in_sequence(tuple(spans[key]))) for key, part in parts.items())
+            repeats.setdefault((part.kind, part.name, part.reached_from), []).append(part)
+        return tuple(map(_as_one_part, repeats.values()))
 
     def _part(self, failure: LoggedFailure, last_ms: int) -> IncidentPart:
         part = IncidentPart(
@@ -327,35 +281,32 @@ class LogAccountWriter:
         return vm.stop.time_ms <= stop.last_sign_ms
 
     def _vm_outages(self, interruptions: list[LoggedInterruption], last_ms: int) -> tuple[VmOutage, ...]:
-        by_vm = defaultdict(list)
+        by_vm: dict[LoggedVm, list[LoggedInterruption]] = {}
         for interruption in interruptions:
-            by_vm[interruption.vm].append(interruption)
-        return tuple(self._vm_outage(own_interruptions, last_ms) for own_interruptions in by_vm.values())
+            by_vm.setdefault(interruption.vm, []).append(interruption)
+        return tuple([self._vm_outage(vm, own_interruptions, last_ms) for vm, own_interruptions in by_vm.items()])
 
-    def _vm_outage(self, interruptions: list[LoggedInterruption], last_ms: int) -> VmOutage:
-        vm = interruptions[0].vm
-        down_seconds = None
-        if all(interruption.is_timed for interruption in interruptions):
-            down_seconds = (
-                sum((interruption.ended_ms or 0) - interruption.began_ms for interruption in interruptions) / SECOND_MS
-            )
+    def _vm_outage(self, vm: LoggedVm, interruptions: list[LoggedInterruption], last_ms: int) -> VmOutage:
         recovery = interruptions[-1].recovery
-        if recovery is VmRecovery.RESUMED and any(
-            interruption.recovery is VmRecovery.RESTARTED for interruption in interruptions
-        ):
-            recovery = VmRecovery.RESTARTED
+        spans: list[StateSpan] = []
+        is_exact = True
+        for interruption in interruptions:
+            spans += self._vm_spans(interruption, last_ms)
+            is_exact &= interruption.is_exact
+            if recovery is VmRecovery.RESUMED and interruption.recovery is VmRecovery.RESTARTED:
+                recovery = VmRecovery.RESTARTED
         outage = VmOutage(
             name=vm.name,
             recovery=recovery,
-            down_seconds=down_seconds,
-            is_estimate=not all(interruption.is_exact for interruption in interruptions),
-            spans=_in_sequence(
-                tuple(span for interruption in interruptions for span in self._vm_spans(interruption, last_ms))
-            ),
+            down_seconds=_down_seconds(interruptions),
+            is_estimate=not is_exact,
+            spans=_in_sequence(spans),
             ran_on=self._name(interruptions[0].ran_on),
             came_back_on=self._name(interruptions[-1].came_back_on),
         )
-        return _with_record(outage, vm)
+        if vm.record is None:
+            return outage
+        return replace(outage, priority=vm.record.priority, vm=vm.record.id)
 
     def _vm_spans(self, interruption: LoggedInterruption, last_ms: int) -> tuple[StateSpan, ...]:
         if interruption.recovery is VmRecovery.UNKNOWN:
@@ -367,33 +318,32 @@ class LogAccountWriter:
         spans = [StateSpan(state, self.in_ns(since_ms), None) for since_ms, state in states]
         if spans and ended_ms is not None:
             spans[-1] = replace(spans[-1], ended_ns=max(spans[-1].began_ns, self.in_ns(ended_ms)))
-        return _in_sequence(tuple(spans))
+        return _in_sequence(spans)
 
 
-def _is_plain_restart(crash: LoggedFailure) -> bool:
-    """Return whether a guest's crash has only its own event, and that of the next start."""
-    if len(crash.evidence) != 2 or crash.evidence[0] is not crash.first_signs[0]:
-        return False
-    (interruption,) = crash.interruptions
-    return interruption.recovery is VmRecovery.RESTARTED
+def _down_seconds(interruptions: list[LoggedInterruption]) -> float | None:
+    """Return how long interruptions took together. None: that isn't known of one of them."""
+    down_ms = 0
+    for interruption in interruptions:
+        if not interruption.is_timed:
+            return None
+        down_ms += (interruption.ended_ms or 0) - interruption.began_ms
+    return down_ms / SECOND_MS
 
 
-def _with_record(outage: VmOutage, vm: LoggedVm) -> VmOutage:
-    if vm.record is None:
-        return outage
-    return replace(outage, priority=vm.record.priority, vm=vm.record.id)
-
-
-def _in_sequence(spans: tuple[StateSpan, ...]) -> tuple[StateSpan, ...]:
+def _in_sequence(spans: list[StateSpan]) -> tuple[StateSpan, ...]:
     """End each span where the next one begins at the latest, and leave out those that take no time."""
+    if len(spans) < 2:
+        return tuple(spans)
     ended = []
     for span, following in pairwise(spans):
         if span.ended_ns is None or span.ended_ns > following.began_ns:
             ended.append(replace(span, ended_ns=following.began_ns))
         else:
             ended.append(span)
-    ended += spans[-1:]
-    return tuple(span for span in ended if span.ended_ns is None or span.ended_ns > span.began_ns) or spans[-1:]
+    ended.append(spans[-1])
+    lasting = tuple(span for span in ended if span.ended_ns is None or span.ended_ns > span.began_ns)
+    return lasting or (spans[-1],)
 
 
 def _attempts(failure: LoggedFailure) -> list[LogEntry]:
@@ -404,6 +354,12 @@ def _attempts(failure: LoggedFailure) -> list[LogEntry]:
         if entry.sign in _REPEATED and not is_other_resource:
             alike[entry.event.number, entry.event.fields[0]].append(entry)
     return max(alike.values(), key=len, default=[])
+
+
+def _as_one_part(repeats: list[IncidentPart]) -> IncidentPart:
+    """Return a part that may have failed repeatedly. It's listed once, with its first cause."""
+    spans = [span for part in repeats for span in part.spans]
+    return replace(reduce(_with_repeat, repeats), spans=_in_sequence(spans))
 
 
 def _with_repeat(first: IncidentPart, later: IncidentPart) -> IncidentPart:
