@@ -8,6 +8,7 @@ import pickle
 import re
 import subprocess
 import sys
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -19,7 +20,7 @@ from hvgui.cluster.records.storage import PartitionStyle
 from hvgui.compatibility.hook import OldMember
 from hvgui.compatibility.moved import old_modules, old_names
 from hvgui.compatibility.old_calls import CALLS, SAME_NAMES, VALUES
-from hvgui.compatibility.renamed import OLD_FIELDS, OLD_MEMBERS, STILL_IN_PLACE
+from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS, OLD_MEMBERS, REMOVED_METHODS
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.vhd.vhd_format import VhdType
@@ -28,6 +29,8 @@ from hvgui.lab.health.check import validate
 from hvgui.lab.scenarios.toml_tables import ScenarioText, Table
 from hvgui.lab.validation.running import ValidationPlan
 from hvgui.requests.nodes.pause_and_drain import PauseNode
+
+CHANGED = (*OLD_MEMBERS, *OLD_FIELDS, *OLD_KEYWORDS, *REMOVED_METHODS)
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is internal to hvgui:DeprecationWarning")
 
@@ -59,20 +62,58 @@ def run_program(code: str, *options: str) -> subprocess.CompletedProcess[str]:
 
 
 NEW_PROGRAM = """
-import pickle, sys, msgspec, hvgui
+import pickle, sys, hvgui
 lab = hvgui.Lab.new(nodes=2, vms=2)
 lab.what_if(), lab.balance_plan(), lab.validate(), lab.nodes[0].state_words
 pickle.dumps(lab)
 from hvgui.engine.state.world import World
-assert {type(kind) for kind in (World, *type(lab.world).__mro__[:3])} == {type(msgspec.Struct)}
-print(*sorted(name for name in sys.modules if name.startswith("hvgui.compatibility.")))
+assert World in type(lab.world).__mro__
+print(*sorted(name.rpartition(".")[2] for name in sys.modules if name.startswith("hvgui.compatibility.")))
 """
 
 
 @pytest.mark.thorough
 def test_program_that_uses_nothing_old_meets_no_adapter_and_no_warning() -> None:
     loaded = run_program(NEW_PROGRAM, "-W", "error").stdout
-    assert loaded.split() == ["hvgui.compatibility.hook", "hvgui.compatibility.renamed"]
+    assert loaded.split() == ["hook", "old_fields", "renamed"]
+
+
+@pytest.mark.parametrize("path", sorted({key.partition(":")[0] for key in CHANGED}))
+def test_program_gets_the_same_classes_and_functions_as_hvgui_itself(path: str) -> None:
+    """Neither the words in this file nor the old names that it has used make a difference."""
+    old("engine.world:World")
+    module = importlib.import_module(f"hvgui.{path}")
+    assert [name for name, own in vars(module).items() if getattr(module, name) is not own] == []
+
+
+@pytest.mark.parametrize("key", OLD_KEYWORDS)
+def test_function_with_old_keywords_keeps_its_source(key: str) -> None:
+    module, _, path = key.partition(":")
+    owner, _, method = path.partition(".")
+    function = old(f"{module}:{owner}")
+    if method:
+        function = getattr(function, method)
+    assert f"def {method or owner}(" in inspect.getsource(function)
+    assert OLD_KEYWORDS[key].keys() <= inspect.signature(function).parameters.keys()
+
+
+TOOLS_OF_PYTHON = """
+import copy, importlib.resources, importlib.util, inspect, pkgutil, pyclbr, runpy, sys, hvgui
+name = "hvgui.cluster.values.names"
+assert "def list_names" in copy.copy(importlib.util.find_spec(name).loader).get_source(name)
+assert "list_names" in pyclbr.readmodule_ex(name)
+assert "list_names" in runpy.run_module(name)
+assert name not in sys.modules
+assert pkgutil.get_data("hvgui.cluster.records", "vms.py")
+assert importlib.resources.files("hvgui.cluster.releases").joinpath("profiles.py").is_file()
+assert "names" in [module.name for module in pkgutil.iter_modules(hvgui.cluster.values.__path__)]
+assert "def list_names" in inspect.getsource(importlib.import_module(name))
+assert type(sys.modules[name].__loader__) is type(hvgui.__loader__)
+"""
+
+
+def test_pythons_tools_read_modules_that_are_not_imported_yet() -> None:
+    assert run_program(TOOLS_OF_PYTHON, "-W", "error").stderr == ""
 
 
 OLD_PROGRAM = """\
@@ -107,7 +148,7 @@ def test_old_program_is_warned_once_at_each_line_that_uses_something_old() -> No
 
 def test_hook_knows_the_adapters_of_modules_that_still_exist() -> None:
     modules = {key: importlib.import_module(f"hvgui.{key.partition(':')[0]}") for key in SAME_NAMES}
-    assert {key for key, module in modules.items() if "__file__" in vars(module)} == set(STILL_IN_PLACE)
+    assert {key for key, module in modules.items() if "__file__" in vars(module)} == set(REMOVED_METHODS)
 
 
 @pytest.mark.thorough
@@ -192,6 +233,7 @@ def test_records_accept_old_and_new_argument_order(tmp_path: Path) -> None:
     create_disk(tmp_path / "a.vhd", VhdType.DYNAMIC, 2**24)
     with (tmp_path / "a.vhd").open("rb") as file:
         image = old("exchange.vhd.image:Image")(tmp_path / "a.vhd", file, old("exchange.vhd.image:read_footer")(file))
+        assert type(image) is old("exchange.vhd.image:VhdImage")
         assert (image.size_bytes, image.own_sectors(0)) == (2**24, None)
         assert list(old("exchange.vhd.parents:candidates")(tmp_path / "a.vhd", file, image.header)) == []
 
@@ -229,6 +271,23 @@ def test_world_has_its_old_fields_and_takes_them() -> None:
     assert (world.pending.changed_vms, world.news[0].code) == ({1: None}, "note")
     assert isinstance(world, old("engine.world:World"))
     assert pickle.loads(pickle.dumps(world)).suspects == {1: None}  # noqa: S301
+
+
+@pytest.mark.parametrize("key", OLD_FIELDS)
+def test_record_takes_each_old_keyword_with_a_warning(key: str) -> None:
+    """The class is taken past the hook, as a program does with `type(lab.world)`."""
+    module, _, name = key.partition(":")
+    kind = vars(importlib.import_module(f"hvgui.{module}"))[name]
+    assert OLD_FIELDS[key].keys() <= inspect.signature(kind).parameters.keys()
+    for before, today in OLD_FIELDS[key].items():
+        value = object()
+        with pytest.warns(DeprecationWarning, match=f"{name}.{before} ") as warned:
+            record = kind(**{before: value})
+        assert [warning.filename for warning in warned] == [__file__]
+        assert type(record) is kind
+        assert isinstance(today, property) or attrgetter(today)(record) is value
+    with pytest.raises(TypeError, match="nonsense"):
+        kind(nonsense=1)
 
 
 def test_tables_of_guests_have_their_old_methods() -> None:

@@ -1,7 +1,7 @@
 """Notices when a program asks for something of 0.1 to 0.3, warns it, and only then loads `moved`.
 
 This is all that other programs meet. Today's modules get a `__getattr__` for the names that they have lost, and a few
-classes get an `OldMember` for each member that they have lost. hvgui itself always gets its own functions and classes.
+classes get an `OldMember` for each member that they have lost. No function or class is ever replaced by another one.
 """
 
 from __future__ import annotations
@@ -9,14 +9,14 @@ from __future__ import annotations
 import importlib
 import sys
 import warnings
-from collections.abc import Container, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from functools import partial
 from importlib.machinery import BuiltinImporter, FrozenImporter, ModuleSpec
 from operator import attrgetter
 from types import FrameType, FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any, cast
 
-from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS, OLD_MEMBERS, PART_OF_THE_API, STILL_IN_PLACE
+from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS, OLD_MEMBERS, PART_OF_THE_API, REMOVED_METHODS
 
 if TYPE_CHECKING:
     from importlib.abc import Loader
@@ -24,11 +24,11 @@ if TYPE_CHECKING:
 _RELEASED = ("hvgui.cluster", "hvgui.requests", "hvgui.engine", "hvgui.exchange", "hvgui.lab", "hvgui.simulation")
 """The packages whose modules programs could import."""
 _CHANGED_MODULES = {
-    f"hvgui.{key.partition(':')[0]}" for key in (*OLD_MEMBERS, *OLD_FIELDS, *OLD_KEYWORDS, *STILL_IN_PLACE)
+    f"hvgui.{key.partition(':')[0]}" for key in (*OLD_MEMBERS, *OLD_FIELDS, *OLD_KEYWORDS, *REMOVED_METHODS)
 }
 _WITHOUT_FILES: tuple[object, ...] = (BuiltinImporter, FrozenImporter)
-_OTHER_ARGUMENTS: dict[ModuleType, set[str]] = {}
-"""The functions and classes of each loaded module that took other arguments."""
+_WITH_OLD_KEYWORDS: dict[ModuleType, set[str]] = {}
+"""The functions and classes of each loaded module that have renamed keywords."""
 
 
 def _moved() -> ModuleType:
@@ -37,9 +37,8 @@ def _moved() -> ModuleType:
 
 def warn_of(what: str) -> None:
     """Warn at the line of the program that uses something old."""
-    own_folder = warn_of.__code__.co_filename.removesuffix("hook.py")
     frame = sys._getframe()
-    while frame.f_back and (frame.f_code.co_filename.startswith(own_folder) or _package_of(frame) == "importlib"):
+    while frame.f_back and _package_of(frame) in ("hvgui", "importlib"):
         frame = frame.f_back
     warnings.warn_explicit(
         f"{what} is internal to hvgui, and only kept for programs that were written for 0.1 to 0.3. "
@@ -147,73 +146,44 @@ def _add_old_members(module: ModuleType) -> None:
                 setattr(kind, old, OldMember(kind, old, today))
     for owner, key in paths_in(module, OLD_MEMBERS).items():
         _allow_old_overrides(vars(module)[owner], OLD_MEMBERS[key])
+    for path, key in paths_in(module, REMOVED_METHODS).items():
+        owner, _, method = path.partition(".")
+        setattr(vars(module)[owner], method, RemovedMethod(key))
 
 
-# Functions and classes with the same name as before, but other arguments
+# Functions and methods with renamed keywords
 
 
 class WatchedModule(ModuleType):
-    """Has a function or class adapted when code outside hvgui takes it from its module. The call would be too late.
+    """Has a function or class adapted in place when code outside hvgui takes it from its module.
 
-    Reading `module.name` is slower for such a module, so one that the engine uses like that must keep its arguments.
+    Reading `module.name` is slower for such a module, so one that the engine uses like that must keep its keywords.
     """
 
     def __getattribute__(self, name: str) -> Any:
-        if name in _OTHER_ARGUMENTS.get(self, ()):
-            caller = sys._getframe(1)
-            if _may_pass_old_arguments(self, name, caller):
-                return _moved().with_old_arguments(self, name)
-        return super().__getattribute__(name)
+        value = super().__getattribute__(name)
+        if name in _WITH_OLD_KEYWORDS.get(self, ()) and _is_of_program(sys._getframe(1)):
+            _moved().accept_old_keywords(self, name)
+        return value
 
 
-def _may_pass_old_arguments(module: ModuleType, name: str, caller: FrameType) -> bool:
+def _is_of_program(caller: FrameType) -> bool:
     # The standard library only asks on behalf of others, as `pickle` does for hvgui's worker processes.
-    if (package := _package_of(caller)) == "hvgui" or package in sys.stdlib_module_names:
-        return False
-    key = paths_in(module, OLD_FIELDS).get(name)
-    if key is None:
-        return True
-    # A record can't be adapted, only replaced by a subclass. So that takes a sign that the program is an old one.
-    is_interactive = hasattr(sys, "ps1")  # The call may not have been typed yet.
-    return is_interactive or OldPaths.has_found_old_name or _mentions(caller.f_code.co_consts, OLD_FIELDS[key])
+    package = _package_of(caller)
+    return package != "hvgui" and package not in sys.stdlib_module_names
 
 
-def _mentions(constants: tuple[object, ...], keywords: Container[str]) -> bool:
-    """Return whether compiled code has one of these keywords, also in its calls and inner functions."""
-    for constant in constants:
-        inner = getattr(constant, "co_consts", constant)
-        if inner in keywords or (isinstance(inner, tuple) and _mentions(inner, keywords)):
-            return True
-    return False
-
-
-def _watch_arguments(module: ModuleType) -> None:
-    changed = [*paths_in(module, OLD_KEYWORDS), *paths_in(module, OLD_FIELDS)]
-    for path, key in paths_in(module, STILL_IN_PLACE).items():
-        owner, _, method = path.rpartition(".")
-        if owner and not hasattr(vars(module)[owner], method):
-            setattr(vars(module)[owner], method, RemovedMethod(key))
-        else:
-            changed.append(path)
-    if changed:
-        _OTHER_ARGUMENTS[module] = {path.partition(".")[0] for path in changed}
+def _watch_keywords(module: ModuleType) -> None:
+    if paths := paths_in(module, OLD_KEYWORDS):
+        _WITH_OLD_KEYWORDS[module] = {path.partition(".")[0] for path in paths}
         module.__class__ = WatchedModule
 
 
-def has_other_arguments(module: ModuleType, name: str) -> bool:
-    """Return whether a function or class of one of today's modules took other arguments."""
-    return name in _OTHER_ARGUMENTS.get(module, ())
+# Importing. The base classes in `importlib.abc` would take longer to import than all the rest of `import hvgui`.
 
 
 class OldPaths:
-    """Creates a stand-in for each old module that is gone, and lets today's modules find the names that they lost.
-
-    It has the methods of a finder and of a loader. Their base classes in `importlib.abc` would take longer to import
-    than all the rest of `import hvgui`.
-    """
-
-    has_found_old_name = False
-    """Whether the program has used a module or a name that is gone."""
+    """Finds the modules of the released packages: today's, and an alias module for each one that is gone."""
 
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
@@ -222,32 +192,44 @@ class OldPaths:
         if ".".join(fullname.split(".")[:2]) not in _RELEASED:
             return None
         if spec := find_file(fullname, path):
-            spec.loader_state, spec.loader = spec.loader, cast("Loader", self)
+            spec.loader = cast("Loader", _TodaysLoader(spec.loader))
             return spec
         old_modules = _moved().old_modules()
         if fullname not in old_modules:
             return None
         is_package = any(old.startswith(f"{fullname}.") for old in old_modules)
-        return ModuleSpec(fullname, cast("Loader", self), is_package=is_package)
+        return ModuleSpec(fullname, cast("Loader", _AliasLoader()), is_package=is_package)
+
+
+class _TodaysLoader:
+    """Adds the old names to a module once its usual loader has run it."""
+
+    def __init__(self, usual: Any) -> None:
+        self._usual = usual
+
+    def __getattr__(self, name: str) -> Any:
+        """Tools such as `pyclbr`, `runpy` and `pkgutil` ask a loader for the source, the code or data."""
+        # `copy` asks before `_usual` is set.
+        return getattr(vars(self).get("_usual"), name)
+
+    def exec_module(self, module: Any) -> None:
+        module.__loader__ = module.__spec__.loader = self._usual
+        self._usual.exec_module(module)
+        vars(module).setdefault("__getattr__", partial(_missing_attribute, module))
+        if module.__name__ in _CHANGED_MODULES:
+            _add_old_members(module)
+            _watch_keywords(module)
+
+
+class _AliasLoader:
+    """Fills the alias of a module that is gone from the tables."""
 
     def create_module(self, spec: ModuleSpec) -> None:
         """Leave it to Python to create the module."""
 
     def exec_module(self, module: ModuleType) -> None:
-        """Run the module's file, or else fill it from the tables."""
-        spec = module.__spec__
-        missing_attribute = partial(_missing_attribute, module)
-        if spec is None or spec.loader_state is None:
-            vars(module)["__getattr__"] = missing_attribute
-            _moved().fill_old_module(module)
-            return
-        loader = module.__loader__ = spec.loader = spec.loader_state
-        spec.loader_state = None
-        loader.exec_module(module)
-        vars(module).setdefault("__getattr__", missing_attribute)
-        if module.__name__ in _CHANGED_MODULES:
-            _add_old_members(module)
-            _watch_arguments(module)
+        vars(module)["__getattr__"] = partial(_missing_attribute, module)
+        _moved().fill_alias_module(module)
 
 
 def keep_old_paths() -> None:

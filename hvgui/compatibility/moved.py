@@ -7,23 +7,20 @@ modules. `old_calls` has the adapters, and `renamed` the renamed members and key
 
 from __future__ import annotations
 
-import copyreg
 import importlib
 import inspect
 import json
 from collections.abc import Callable
-from functools import cache, partial
+from functools import cache, wraps
 from types import FunctionType, ModuleType
 from typing import Any, cast
 
-from hvgui.compatibility.hook import OldPaths, RemovedMethod, has_other_arguments, paths_in, warn_of
-from hvgui.compatibility.old_calls import CALLS, SAME_NAMES, VALUES, SameName, now
-from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS
+from hvgui.compatibility.hook import paths_in, warn_of
+from hvgui.compatibility.old_calls import CALLS, SAME_NAMES, VALUES, SameName
+from hvgui.compatibility.renamed import OLD_KEYWORDS
 from hvgui.shipped import shipped_file
 
 _NOT_FOUND = object()
-_Create = Callable[[Callable[..., Any], tuple[Any, ...], dict[str, Any]], Any]
-"""Creates an object, given the usual way to do so and the arguments by position and by name."""
 
 
 @cache
@@ -42,9 +39,9 @@ def old_names(module: str) -> dict[str, tuple[str, str]]:
     }
 
 
-def fill_old_module(module: ModuleType) -> None:
-    """Prepare the stand-in for a module that is gone. It finds most of its names only when they're asked for."""
-    _note_old_name(module.__name__)
+def fill_alias_module(module: ModuleType) -> None:
+    """Prepare the alias of a module that is gone. It finds most of its names only when they're asked for."""
+    warn_of(module.__name__)
     for path, key in paths_in(module, SAME_NAMES).items():
         owner, _, name = path.rpartition(".")
         if owner:
@@ -68,13 +65,8 @@ def old_attribute(module: ModuleType, name: str) -> Any:
     if value is _NOT_FOUND:
         raise AttributeError(f"module '{old}' has no attribute '{name}'")
     # With the same text as at the import of a module that is gone, Python shows one warning for a line.
-    _note_old_name(f"{old}.{name}" if "__file__" in vars(module) else old)
+    warn_of(f"{old}.{name}" if "__file__" in vars(module) else old)
     return value
-
-
-def _note_old_name(name: str) -> None:
-    OldPaths.has_found_old_name = True
-    warn_of(name)
 
 
 def _lost_name(module: ModuleType, name: str) -> Any:
@@ -89,7 +81,8 @@ def _lost_name(module: ModuleType, name: str) -> Any:
         today = importlib.import_module(path)
     elif name not in vars(today := _successor(old)):
         return _NOT_FOUND
-    return with_old_arguments(today, name) if has_other_arguments(today, name) else getattr(today, name)
+    accept_old_keywords(today, name)
+    return getattr(today, name)
 
 
 def _successor(old: str) -> ModuleType:
@@ -100,70 +93,51 @@ def _successor(old: str) -> ModuleType:
 # Other arguments
 
 
-def with_old_arguments(module: ModuleType, name: str) -> Any:
-    """Return a function or class of one of today's modules, which now also takes its old arguments."""
-    present = vars(module)[name]
-    is_own = getattr(present, "__module__", None) == module.__name__  # A program may have replaced it.
-    return _adapted(module, name, present) if is_own else present
+def accept_old_keywords(module: ModuleType, name: str) -> None:
+    """Let a function or class of one of today's modules take its old keywords too, if it has any."""
+    present = vars(module).get(name)
+    if getattr(present, "__module__", None) != module.__name__:
+        return  # A program has replaced it.
+    for path, key in paths_in(module, OLD_KEYWORDS).items():
+        if path.partition(".")[0] == name:
+            _adapt_once(present, key)
 
 
 @cache
-def _adapted(module: ModuleType, name: str, present: Any) -> Any:
-    """Return a function or class that also takes its old arguments.
-
-    Functions and methods are changed in place, so they stay the objects that others have imported, and can pickle.
-    That can't be done to the call of a record or an abstract class. The program gets a stand-in for these.
-    """
-    for path, key in paths_in(module, OLD_KEYWORDS).items():
-        owner, _, method = path.partition(".")
-        if owner == name and method:
-            _accept_in_method(present, method, partial(_taking_old_keywords, OLD_KEYWORDS[key]))
-        elif owner == name:
-            _accept_in_function(present, partial(_taking_old_keywords, OLD_KEYWORDS[key]))
-    same_names = paths_in(module, SAME_NAMES)
-    for path, key in same_names.items():
-        owner, _, method = path.partition(".")
-        if owner == name and method and not isinstance(vars(present).get(method), RemovedMethod):
-            _accept_in_method(present, method, partial(_either_function, same=SAME_NAMES[key]))
-    if name in same_names and isinstance(present, type):
-        return _either_class(present, SAME_NAMES[same_names[name]])
-    if name in same_names:
-        _accept_in_function(present, partial(_either_function, same=SAME_NAMES[same_names[name]]))
-    fields = paths_in(module, OLD_FIELDS)
-    return _with_old_fields(present, fields[name]) if name in fields else present
+def _adapt_once(present: Any, key: str) -> None:
+    """Change a function or class in place, so that it stays the object that others have imported, and can pickle."""
+    method = key.partition(":")[2].partition(".")[2]
+    if method:
+        _adapt_method(present, method, OLD_KEYWORDS[key])
+    else:
+        _adapt_function(present, OLD_KEYWORDS[key])
 
 
 @cache
 def removed_method(key: str) -> Callable[..., Any]:
-    """Return the function that stands for a method that its class doesn't have anymore."""
+    """Return the adapter of a method that its class doesn't have anymore."""
     method = _either_function(None, SAME_NAMES[key])
     method.__qualname__ = key.partition(":")[2]
     return method
 
 
-def _accept_in_method(kind: type, name: str, wrap: Callable[[Any], Callable[..., Any]]) -> None:
-    wrapper = wrap(getattr(kind, name))
+def _adapt_method(kind: type, name: str, keywords: dict[str, str]) -> None:
+    wrapper = _taking_old_keywords(keywords, getattr(kind, name))
     setattr(kind, name, staticmethod(wrapper) if isinstance(vars(kind).get(name), staticmethod) else wrapper)
 
 
-def _accept_in_function(function: FunctionType, wrap: Callable[[Any], Callable[..., Any]]) -> None:
+def _adapt_function(function: FunctionType, keywords: dict[str, str]) -> None:
     """Move the body of a function to a copy, and let the function call the wrapped copy."""
     body = FunctionType(function.__code__, function.__globals__, function.__name__, function.__defaults__)
     body.__kwdefaults__, body.__annotations__ = function.__kwdefaults__, function.__annotations__
-    wrapper = wrap(body)
-    vars(function)["__signature__"] = inspect.signature(wrapper)
+    wrapper = _taking_old_keywords(keywords, body)
+    vars(function).update(vars(wrapper))  # With these, `inspect` finds its signature and its source.
     function.__code__, function.__kwdefaults__ = _call_wrapper.__code__, {"_wrapper": wrapper}
     function.__defaults__ = None
 
 
 def _call_wrapper(*values: Any, _wrapper: Callable[..., Any], **named: Any) -> Any:
     return _wrapper(*values, **named)
-
-
-def _named_like(function: Any, wrapper: Callable[..., Any]) -> Callable[..., Any]:
-    for name in ("__module__", "__name__", "__qualname__", "__doc__"):
-        setattr(wrapper, name, getattr(function, name))
-    return wrapper
 
 
 def _either_function(present: Any, same: SameName) -> Callable[..., Any]:
@@ -176,48 +150,45 @@ def _either_function(present: Any, same: SameName) -> Callable[..., Any]:
         warn_of(f"This call of {either.__qualname__}")
         return same.adapter(*values, **named)
 
-    return _named_like(same.adapter if is_gone else present, either)
+    for name in ("__module__", "__name__", "__qualname__", "__doc__"):
+        setattr(either, name, getattr(same.adapter if is_gone else present, name))
+    return either
 
 
 def _either_class(present: Any, same: SameName) -> Any:
-    """Return a stand-in for a class that takes both the old arguments and today's."""
+    """Return the adapter of a class for an alias module: a subclass that counts as it, but takes old arguments."""
     either = _either_function(present, same)
-
-    def create(usual: Callable[..., Any], values: tuple[Any, ...], named: dict[str, Any]) -> Any:
-        return (either if same.is_old(values, named) else usual)(*values, **named)
-
-    return _stand_in(present, create, inspect.signature(either))
-
-
-def _stand_in(present: Any, create: _Create, signature: inspect.Signature) -> Any:
-    """Return a subclass that counts as the class itself, except that calling it calls `create`."""
     usual: Any = type(present)
 
     def itself(kind: Any) -> Any:
-        """The subclasses that a program derives from the stand-in only stand for themselves."""
+        """The subclasses that a program derives from the adapter only count as themselves."""
         return present if kind.__base__ is present else kind
 
+    def call(kind: Any, /, *values: Any, **named: Any) -> Any:
+        if same.is_old(values, named):
+            return either(*values, **named)
+        return usual.__call__(itself(kind), *values, **named)
+
     members = {
-        "__call__": lambda kind, /, *values, **named: create(partial(usual.__call__, itself(kind)), values, named),
-        "__signature__": property(lambda _kind: signature),
+        "__call__": call,
+        "__signature__": property(lambda _kind: inspect.signature(either)),
         "__instancecheck__": lambda kind, value: usual.__instancecheck__(itself(kind), value),
         "__subclasscheck__": lambda kind, other: usual.__subclasscheck__(itself(kind), other),
     }
-    try:
-        standing_for = type("StandingFor", (usual,), members)
-    except TypeError:  # older versions of msgspec don't allow it; they get today's arguments only
-        return present
-    return standing_for(present.__name__, (present,), {"__module__": present.__module__, "__doc__": present.__doc__})
+    metaclass = type("ClassAdapter", (usual,), members)
+    return metaclass(present.__name__, (present,), {"__module__": present.__module__, "__doc__": present.__doc__})
 
 
 def _taking_old_keywords(keywords: dict[str, str], function: Callable[..., Any]) -> Callable[..., Any]:
+    vars(function)["__signature__"] = _signature_with_old_keywords(function, keywords)
+
+    @wraps(function)
     def renaming(*values: Any, **named: Any) -> Any:
         for old in named.keys() & keywords.keys():
             warn_of(f"The keyword '{old}' of {function.__qualname__}")
         return function(*values, **{keywords.get(name, name): value for name, value in named.items()})
 
-    vars(renaming)["__signature__"] = _signature_with_old_keywords(function, keywords)
-    return _named_like(function, renaming)
+    return renaming
 
 
 def _signature_with_old_keywords(function: Callable[..., Any], keywords: dict[str, str]) -> inspect.Signature:
@@ -228,28 +199,3 @@ def _signature_with_old_keywords(function: Callable[..., Any], keywords: dict[st
     released = [parameter.replace(name=old_by_new.get(name, name)) for name, parameter in today.items()]
     renamed = [today[name].replace(kind=inspect.Parameter.KEYWORD_ONLY, default=...) for name in old_by_new]
     return signature.replace(parameters=sorted((*released, *renamed), key=lambda parameter: parameter.kind))
-
-
-def _with_old_fields(present: Any, key: str) -> Any:
-    """Return a stand-in for a record that also takes its fields by their old names."""
-    fields = OLD_FIELDS[key]
-
-    def create(usual: Callable[..., Any], values: tuple[Any, ...], named: dict[str, Any]) -> Any:
-        record = usual(*values, **{name: value for name, value in named.items() if name not in fields})
-        for old in named.keys() & fields.keys():
-            setattr(record, old, named[old])
-        return record
-
-    # By its name, `pickle` would find the stand-in, and refuse a record of the class itself.
-    copyreg.pickle(present, lambda record: (_unpickled, (key, _values_of(record))))
-    today = inspect.signature(present)
-    old = [inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=...) for name in fields]
-    return _stand_in(present, create, today.replace(parameters=[*today.parameters.values(), *old]))
-
-
-def _values_of(record: Any) -> dict[str, Any]:
-    return {name: getattr(record, name) for name in record.__struct_fields__}
-
-
-def _unpickled(key: str, values: dict[str, Any]) -> Any:
-    return now(key)(**values)

@@ -83,12 +83,11 @@ class Waits(NamedTuple):
 
 
 def _plain(**values: Any) -> Any:
-    adapted = now("compatibility.moved:with_old_arguments")
-    return adapted(importlib.import_module("hvgui.engine.state.world"), "PlainState")(**values)
+    return now("engine.state.world:PlainState")(**values)
 
 
 class Postponed:
-    """Stood for a storage layout that hadn't been built."""
+    """The placeholder of a storage layout that hadn't been built."""
 
     is_redirected = False
 
@@ -199,12 +198,6 @@ def _sample_definition(*values: Any, heartbeats_missed: Any = None, **named: Any
         raise TypeError("A sample can't set 'heartbeats_missed' anymore. It has the heartbeats of its release.")
     fields = "title description order cluster domain profile generate node network san volume witness vm"
     return _reordered("exchange.building.samples:SampleDefinition", fields)(*values[:12], *values[13:], **named)
-
-
-def _image(path: Any, file: Any, footer: Any, parent: Any = None) -> Any:
-    image = now("exchange.vhd.image:VhdImage")(path, file, footer)
-    image.parent = parent
-    return image
 
 
 def _candidates(child: Any, file: Any, header: Any) -> Any:
@@ -542,10 +535,8 @@ SAME_NAMES: dict[str, SameName] = {
         ),
         _has(6, "", str),
     ),
-    "exchange.vhd.image:Image": SameName(_image, _has(2, "footer")),
-    "exchange.vhd.image:Image.own_sectors": SameName(
-        lambda self, block: now("exchange.vhd.image:VhdImage").own_sectors(self, block),
-        lambda _values, _named: True,
+    "exchange.vhd.image:Image.own_sectors": _gone(
+        lambda self, block: now("exchange.vhd.image:VhdImage").own_sectors(self, block)
     ),
     "exchange.vhd.parents:candidates": SameName(
         _candidates, lambda values, named: "header" in named or (len(values) > 2 and not isinstance(values[2], str))
@@ -558,7 +549,7 @@ SAME_NAMES: dict[str, SameName] = {
         lambda values, _named: len(values) == 11,
     ),
 }
-"""By `module:name` or `module:class.method`. Those of today's modules are also listed in `renamed.STILL_IN_PLACE`."""
+"""By `module:name` or `module:class.method`. Those of today's modules are also listed in `renamed.REMOVED_METHODS`."""
 
 VALUES: dict[str, Callable[[], Any]] = {
     "exchange.building.workloads:ASSUMED_CONNECTIONS": _assumed_connections,

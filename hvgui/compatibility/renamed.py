@@ -81,7 +81,7 @@ OLD_FIELDS: dict[str, dict[str, str | property]] = {
         "waiting": "queued_migrations",
     },
 }
-"""Where the renamed fields of a mutable record are now. Its constructor takes them by their old names as well."""
+"""Where the renamed fields of a mutable record are now. With `TakesOldFields`, its constructor takes them too."""
 
 OLD_KEYWORDS: dict[str, dict[str, str]] = {
     "engine.balancing.drain_and_fill:pack": {"tell": "on_progress"},
@@ -112,7 +112,7 @@ OLD_KEYWORDS: dict[str, dict[str, str]] = {
 }
 """The renamed keyword arguments, by today's `module:function` or `module:class.method`."""
 
-STILL_IN_PLACE = (
+REMOVED_METHODS = (
     "engine.shortcuts.memory_forecast:MemoryAhead.look",
     "engine.state.guests:Guests.assignment",
     "engine.state.guests:Guests.forget_curves",
@@ -123,11 +123,10 @@ STILL_IN_PLACE = (
     "engine.state.guests:Guests.wanted",
     "engine.state.load_columns:LoadColumns.take",
     "engine.state.memory_columns:MemoryColumns.follow",
-    "exchange.vhd.image:Image",
     "exchange.vhd.image:Image.own_sectors",
     "requests.failover_rules.rooms:Rooms.unwilling",
 )
-"""The keys of `old_calls.SAME_NAMES` whose modules still exist."""
+"""The methods that today's classes have lost. Their adapters are in `old_calls.SAME_NAMES`."""
 
 PART_OF_THE_API = ("Node.state_words",)
 """The old members that the API of 0.4 had too. They don't warn."""

@@ -17,6 +17,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.values.units import MIB, one_line
+from hvgui.compatibility.hook import warn_of
 from hvgui.exchange.files import sparse_files
 from hvgui.exchange.vhd import vhd_format, vhdx_format
 from hvgui.exchange.vhd.errors import VhdError
@@ -217,6 +218,13 @@ class Image(ABC):
     table_bytes: int = 0
     """Memory that its block table takes."""
 
+    def __new__(cls, *_values: object, **_named: object) -> Image:
+        """Create a `VhdImage` if this class itself is called. Programs for 0.1 open a VHD like that."""
+        if cls is Image:
+            warn_of("This call of Image")
+            return super().__new__(VhdImage)
+        return super().__new__(cls)
+
     def __init__(self, path: Path, file: BinaryIO) -> None:
         self.path = path
         self.parent: Image | None = None
@@ -309,8 +317,9 @@ class VhdImage(Image):
     format = "VHD"
     sector_bytes = SECTOR_BYTES
 
-    def __init__(self, path: Path, file: BinaryIO, footer: Footer) -> None:
+    def __init__(self, path: Path, file: BinaryIO, footer: Footer, parent: Image | None = None) -> None:
         super().__init__(path, file)
+        self.parent = parent
         self.footer = footer
         self.kind = footer.kind
         self.size_bytes = footer.size_bytes
