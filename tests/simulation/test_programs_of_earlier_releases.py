@@ -12,7 +12,7 @@ import pytest
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.values.units import MIB
-from hvgui.lab.running import engine_loop
+from hvgui.lab.running import inbox, present
 from hvgui.requests.catalogue import AnyRequest
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.simulation.named_requests import requests_named
@@ -124,7 +124,8 @@ def test_ask_ends_at_the_same_moment_however_fast_the_computer_is(
 ) -> None:
     ends = set()
     for slice_seconds in (0.0, 60.0):
-        monkeypatch.setattr(engine_loop, "SLICE_SECONDS", slice_seconds + 1e-4)
+        for module in (inbox, present):
+            monkeypatch.setattr(module, "SLICE_SECONDS", slice_seconds + 1e-4)
         path = tmp_path / f"{slice_seconds:.0f}.hvlab"
         lab.save(path)
         assert main(["ask", str(path), *words, "--json"]) == 0

@@ -222,11 +222,11 @@ class Session(ClusterSession):
 
         `is_done` is called on the simulation's thread after each event, so that moment is the same on every computer.
         """
-        self._post(partial(self._loop.play_until, latest_ns, is_done))
+        self._post(partial(self._loop.playback.play_until, latest_ns, is_done))
 
     def pause(self) -> None:
         """Stop time. A skip with hours to go first runs ten more minutes, so that the graphs have no gap there."""
-        self._post(self._loop.pause_with_whole_graphs)
+        self._post(self._loop.playback.pause_with_whole_graphs)
 
     def set_speed(self, speed: float) -> None:
         """Set how many simulated seconds pass per second, or AS_FAST_AS_POSSIBLE.
@@ -250,7 +250,7 @@ class Session(ClusterSession):
 
     def warm_up(self, time_ns: int) -> None:
         """Skip the first minutes of a new lab, and send enough samples of them for detailed graphs."""
-        self._post(partial(self._loop.warm_up, time_ns))
+        self._post(partial(self._loop.playback.warm_up, time_ns))
 
     def rehearse(self, time_ns: int | None, requests: Sequence[Request]) -> Future[Receipt]:
         """Skip to a moment as `skip_to` does, and make requests exactly then: all or none, as one undo step.
@@ -460,7 +460,7 @@ class Session(ClusterSession):
         self._write_arrangement()
         self.path = path
         self.is_read_only = False
-        self._loop.is_read_only = False
+        self._loop.present.is_read_only = False
         return path
 
     def _post(self, message: Callable[[], None], answer: Future[Any] | None = None) -> None:
@@ -474,9 +474,9 @@ class Session(ClusterSession):
 
     def _turn(self) -> float | None:
         wait_seconds = self._loop.turn()
-        if self._loop.has_ended_skip:
+        if self._loop.playback.has_ended_skip:
             self.on_skip_ended()
-        if self._outbox.has_news and self._loop.is_frame_due():
+        if self._outbox.has_news and self._loop.playback.is_frame_due():
             self.on_news()
         return wait_seconds
 

@@ -49,7 +49,6 @@ from hvgui.lab.messages.errors import (
     NOTHING_KEPT,
     NOTHING_TO_REDO,
     NOTHING_TO_UNDO,
-    READ_ONLY,
     STOPPED,
     TOO_DEEP,
     LabError,
@@ -122,16 +121,24 @@ class UndoHistory:
 
     def __init__(self, loop: EngineLoop, carrier: Carrier, wake: Callable[[], None]) -> None:
         self._loop = loop
+        self._present = loop.present
+        self._autosave = loop.autosave
+        self._loads = loop.loads
         self._carrier = carrier
         self._wake = wake
         self._restore_in_progress: _Restore | None = None
         self._timeline = TimelineRecorder()
         self.viewed_world: World | None = None
-        """The past world that is being viewed. The loop's own world is the present."""
+        """The past world that is being viewed."""
         self._viewed_moment: PathMoment | None = None
         self._difference = ""
         """How the past world differs from the stored history. See `RestoredMoment`."""
         self._has_timeline_changed = False
+
+    @property
+    def shown_world(self) -> World:
+        """Return the world that the window shows: a past one, or else the present."""
+        return self._present.world if self.viewed_world is None else self.viewed_world
 
     @property
     def is_under_way(self) -> bool:
@@ -175,7 +182,7 @@ class UndoHistory:
         if not self._has_timeline_changed:
             return None
         self._has_timeline_changed = False
-        timeline = self._timeline.timeline(self._loop.world.now_ns, self._viewed_moment)
+        timeline = self._timeline.timeline(self._present.now_ns, self._viewed_moment)
         if self.viewed_world is None:
             return timeline
         return replace(timeline, calculated_anew=self._difference)
@@ -185,8 +192,8 @@ class UndoHistory:
         lab = self._lab
         if lab is None or not lab.undone:
             return
-        world = self._loop.world
-        self._loop.autosave.record(lambda file: file.part(world.last_event))
+        world = self._present.world
+        self._autosave.record(lambda file: file.part(world.last_event))
         self._continue_on_new_branch(world)
 
     # Requests from the user
@@ -194,7 +201,7 @@ class UndoHistory:
     def ask(self, step: Callable[[Future[_T]], None], answer: Future[_T]) -> None:
         """Call one of the methods below with `answer`, and put a LabError that it raises into that future."""
         try:
-            with as_lab_errors(self._loop.autosave.path):
+            with as_lab_errors(self._autosave.path):
                 step(answer)
         except LabError as error:
             fail_future(answer, error)
@@ -212,12 +219,12 @@ class UndoHistory:
         if lab is None:
             return
         if self.viewed_world is not None:
-            _refuse(answer, IN_THE_PAST)
+            refuse(answer, IN_THE_PAST)
             return
         line = branches.branch_path(lab.connection, lab.branch)
         first_undone = _first_undone_after_undo(lab, line) if back else _first_undone_after_redo(lab, line)
         if first_undone is None:
-            _refuse(answer, NOTHING_TO_UNDO if back else NOTHING_TO_REDO)
+            refuse(answer, NOTHING_TO_UNDO if back else NOTHING_TO_REDO)
             return
         if first_undone:
             moment = branches.before_command(lab.connection, line, first_undone)
@@ -230,8 +237,8 @@ class UndoHistory:
     def look_at(self, time_ns: int, branch: int | None, answer: Future[None], *, command: int | None = None) -> None:
         """Show a moment of a branch, without changing the present."""
         lab = self._lab
-        if lab is None or self._loop.has_crashed:
-            problem = STOPPED if self._loop.has_crashed else NOTHING_KEPT
+        if lab is None or self._present.has_crashed:
+            problem = STOPPED if self._present.has_crashed else NOTHING_KEPT
             fail_future(answer, LabError(str(problem)))
             return
         if branch is not None and not branch_exists(lab, branch):
@@ -254,7 +261,7 @@ class UndoHistory:
         """Show the present again."""
         if self.viewed_world is not None:
             self.viewed_world = self._viewed_moment = None
-            self._show(self._loop.world)
+            self._show(self._present.world)
         resolve_future(answer, None)
 
     def go_on_from_here(self, name: str, answer: Future[Receipt]) -> None:
@@ -265,7 +272,7 @@ class UndoHistory:
         if lab is None:
             return
         if past is None or moment is None:
-            _refuse(answer, NOT_IN_THE_PAST)
+            refuse(answer, NOT_IN_THE_PAST)
             return
         line = branches.clip_path(
             branches.branch_path(lab.connection, moment.branch),
@@ -273,18 +280,18 @@ class UndoHistory:
             until_ns=moment.time_ns,
         )
         if len(line) >= branches.MAX_ANCESTORS or len(branch_marks(lab)) >= branches.MAX_BRANCHES:
-            _refuse(answer, TOO_DEEP)
+            refuse(answer, TOO_DEEP)
             return
         if self.shows_other_branch:
-            self._loop.loads.forget_after(0)
+            self._loads.forget_after(0)
         branch_name = name.strip() or f"from {format_clock(moment.time_ns)}"
-        is_recorded = self._loop.autosave.record(
+        is_recorded = self._autosave.record(
             lambda file: file.add_branch(
                 parent=line[0].branch, parent_command=moment.last_command, start_ns=moment.time_ns, name=branch_name
             )
         )
         if not is_recorded:
-            _refuse(answer, NOTHING_KEPT)
+            refuse(answer, NOTHING_KEPT)
             return
         self._continue_on_new_branch(past)
         self._show(past)
@@ -296,13 +303,13 @@ class UndoHistory:
         if lab is None:
             return
         if not branch_exists(lab, branch):
-            _refuse(answer, no_such_branch(branch))
+            refuse(answer, no_such_branch(branch))
             return
         if branch == lab.branch:
             self.return_to_present(Future())
             send_receipt(answer, Receipt(True))
             return
-        self._loop.loads.forget_after(0)
+        self._loads.forget_after(0)
         moment = branches.present_of(lab.connection, branch)
         self._leave_present()
         on_restored = partial(self._make_present, write=lambda file: file.live(branch), answer=answer)
@@ -345,7 +352,7 @@ class UndoHistory:
             return
         self._leave_present(pause=False)
         first, second = (comparison_moment(lab, *side) for side in (asked[:2], asked[2:]))
-        path = self._loop.autosave.path
+        path = self._autosave.path
         worlds = [
             self._carrier(restored_moment, restore_point_at(lab.connection, side), path).future
             for side in (first, second)
@@ -366,15 +373,13 @@ class UndoHistory:
         if lab is None:
             resolve_future(answer, [])
             return
-        self._loop.autosave.flush_samples()
+        self._autosave.flush_samples()
         if branch is not None:
             check_branch(lab, branch)
             moment = PathMoment(branch, NO_LIMIT, NO_LIMIT)
         else:
-            moment = self._viewed_moment or PathMoment(lab.branch, NO_LIMIT, self._loop.world.now_ns)
-        resolve_future(
-            answer, packed_up_to(lab, moment, from_ns, to_ns, present_ns=self._loop.world.now_ns, table=table)
-        )
+            moment = self._viewed_moment or PathMoment(lab.branch, NO_LIMIT, self._present.now_ns)
+        resolve_future(answer, packed_up_to(lab, moment, from_ns, to_ns, present_ns=self._present.now_ns, table=table))
 
     def before_outage(self, question: ReplayQuestion, answer: Future[ReplaySource]) -> None:
         """Answer with what the replay of an outage needs. The clock goes on, and nothing is written."""
@@ -385,7 +390,7 @@ class UndoHistory:
             fail_future(answer, LabError(str(NOTHING_KEPT)))
             return
         shown_moment = self._viewed_moment or branches.present_of(lab.connection, lab.branch)
-        resolve_future(answer, read_before_outage(lab.connection, self._loop.autosave.path, shown_moment, question))
+        resolve_future(answer, read_before_outage(lab.connection, self._autosave.path, shown_moment, question))
 
     # Restoring another moment
 
@@ -413,7 +418,7 @@ class UndoHistory:
         if lab is None:
             fail(LabError(str(NOTHING_KEPT)))
             return
-        path = self._loop.autosave.path
+        path = self._autosave.path
         try:
             with as_lab_errors(path):
                 point = restore_point_at(lab.connection, moment)
@@ -429,12 +434,12 @@ class UndoHistory:
     ) -> None:
         """Make the world the present, if that can be recorded in the lab."""
         world = restored.world
-        if not self._loop.autosave.record(write):
-            _refuse(answer, NOTHING_KEPT)
+        if not self._autosave.record(write):
+            refuse(answer, NOTHING_KEPT)
             return
-        self._loop.autosave.begin_at(world)
+        self._autosave.begin_at(world)
         if restored.is_older:  # what this version goes on to simulate begins at a state of its own
-            self._loop.autosave.save_state(world)
+            self._autosave.save_state(world)
         self._replace_world(world)
         self._show(world)
         send_receipt(answer, Receipt(True, calculated_anew(restored.difference)))
@@ -449,15 +454,15 @@ class UndoHistory:
         resolve_future(answer, None)
 
     def _replace_world(self, world: World) -> None:
-        self._loop.world = world
-        self._loop.is_mid_instant = False
+        self._present.world = world
+        self._present.is_mid_instant = False
         self.viewed_world = self._viewed_moment = None
 
     def _continue_on_new_branch(self, world: World) -> None:
         """Make the world the present, and save it as the first state of the branch that was just begun."""
-        self._loop.loads.forget_after(world.now_ns)
-        self._loop.autosave.begin_at(world)
-        self._loop.autosave.save_state(world)
+        self._loads.forget_after(world.now_ns)
+        self._autosave.begin_at(world)
+        self._autosave.save_state(world)
         self._replace_world(world)
         self._read_timeline()
 
@@ -475,7 +480,7 @@ class UndoHistory:
             return (), ()
         branch = lab.branch if self._viewed_moment is None else self._viewed_moment.branch
         try:
-            with as_lab_errors(self._loop.autosave.path):
+            with as_lab_errors(self._autosave.path):
                 line = branches.clip_path(branches.branch_path(lab.connection, branch), until_ns=world.now_ns)
                 events = last_events(lab.connection, line, last_serial=world.last_event)
                 return events, earlier_events(lab.connection, line, events)
@@ -487,19 +492,14 @@ class UndoHistory:
 
     @property
     def _lab(self) -> LabFile | None:
-        return self._loop.autosave.lab
+        return self._autosave.lab
 
     def _lab_to_change(self, answer: Future[Receipt]) -> LabFile | None:
         """Return the lab if its history may be changed. Otherwise answer with the reason."""
-        if self._loop.has_crashed:
-            problem = STOPPED
-        elif self._loop.is_read_only:
-            problem = READ_ONLY
-        elif self._lab is None:
-            problem = NOTHING_KEPT
-        else:
+        problem = self._present.why_unchangeable()
+        if problem is None and self._lab is not None:
             return self._lab
-        _refuse(answer, problem)
+        refuse(answer, problem or NOTHING_KEPT)
         return None
 
     def _leave_present(self, *, pause: bool = True) -> None:
@@ -508,17 +508,17 @@ class UndoHistory:
             self._loop.pause()
         if self.viewed_world is not None:
             return
-        if pause and self._loop.is_mid_instant and self._loop.world.now_ns > self._loop.asked_ns:
+        if pause and self._present.is_mid_instant and self._present.now_ns > self._present.asked_ns:
             # There is no need to finish an instant that is being left: it is simulated again when time continues from
             # there.
-            self._loop.autosave.commit(self._loop.world.now_ns - 1)
+            self._autosave.commit(self._present.now_ns - 1)
             return
-        self._loop.settle()
-        self._loop.autosave.keep_present(self._loop.world)
+        self._present.settle()
+        self._autosave.keep_present(self._present.world)
 
     def _moment_at(self, lab: LabFile, time_ns: int, branch: int) -> PathMoment | None:
         """Return the position of a time in a branch's history, or None for the present."""
-        present_ns = self._loop.world.now_ns
+        present_ns = self._present.now_ns
         if branch == lab.branch and not lab.undone and time_ns >= present_ns:
             return None
         line = branches.branch_path(lab.connection, branch)
@@ -529,16 +529,16 @@ class UndoHistory:
         """Return the position just after a command of a branch, or None for the present. Raises LabError."""
         line = branches.branch_path(lab.connection, branch)
         moment = PathMoment(branch, command, branches.before_command(lab.connection, line, command).time_ns)
-        is_present = moment == PathMoment(lab.branch, lab.last_command, self._loop.world.now_ns) and not lab.undone
+        is_present = moment == PathMoment(lab.branch, lab.last_command, self._present.now_ns) and not lab.undone
         return None if is_present else moment
 
     def _change_branches(
         self, answer: Future[Receipt], problem: Problem | None, write: Callable[[LabFile], object]
     ) -> None:
-        if problem is None and not self._loop.autosave.record(write):
+        if problem is None and not self._autosave.record(write):
             problem = NOTHING_KEPT
         if problem is not None:
-            _refuse(answer, problem)
+            refuse(answer, problem)
             return
         self._read_timeline()
         send_receipt(answer, Receipt(True))
@@ -547,7 +547,7 @@ class UndoHistory:
         """Read the history for the timeline. Unreadable parts must not stop the lab."""
         self._has_timeline_changed = True
         try:
-            with as_lab_errors(self._loop.autosave.path):
+            with as_lab_errors(self._autosave.path):
                 self._timeline.read(self._lab, self._viewed_moment)
         except LabError as error:
             _log.warning("the timeline can't be read: %s", error)
@@ -585,10 +585,11 @@ def send_receipt(answer: Future[Receipt], receipt: Receipt) -> None:
     resolve_future(answer, receipt)
 
 
-def _refuse(answer: Future[Receipt], problem: Problem) -> None:
+def refuse(answer: Future[Receipt], problem: Problem) -> None:
+    """Answer a request with the reason why it isn't made."""
     send_receipt(answer, Receipt(False, (problem,)))
 
 
 def _refuse_after_error(answer: Future[Receipt], error: LabError) -> None:
     problem = CANCELLED if isinstance(error, RestoreCanceledError) else cannot_restore(error)
-    _refuse(answer, problem)
+    refuse(answer, problem)

@@ -172,6 +172,13 @@ class ProcessorShare:
         """Return how many seconds the pause still lasts."""
         return max(0.0, self._glance_at - now)
 
+    def seconds_to_wait(self, turn_began: float, now: float) -> float:
+        """Return how long the simulation's thread sleeps after a turn that has left work to do."""
+        if self.is_short:
+            # Always pause briefly, whatever was saved and sent since the slice, because other threads have waited.
+            return max(GLANCE_SECONDS, self.left(now))
+        return max(self.left(now), REST_SECONDS - (now - turn_began))
+
     @property
     def is_short(self) -> bool:
         """Return whether the main thread is checked before the full pause is over."""

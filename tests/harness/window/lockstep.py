@@ -31,7 +31,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.scheduling import DeferredCall, Pacing, SleepingTimer
 from hvgui.gui.shell import notice_bar, preloader
 from hvgui.gui.widgets.worker_thread import BackgroundWork
-from hvgui.lab.running import engine_loop, session
+from hvgui.lab.running import publisher, session
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.outbox import Outbox
 from hvgui.lab.workers.pacing import Pacer
@@ -68,7 +68,7 @@ def keep_in_step(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     monkeypatch.setattr(Pacing, "stepped_at_seconds", 0.0)
     # The progress of tasks is sent with every step, however long it takes to calculate.
     monkeypatch.setattr(Outbox, "wants_progress", True)
-    monkeypatch.setattr(engine_loop, "PROGRESS_SHARE", math.inf)
+    monkeypatch.setattr(publisher, "PROGRESS_SHARE", math.inf)
     # Health rests in proportion to its last look, which on a busy machine is longer than a story waits.
     monkeypatch.setattr(health, "_PAUSE_FACTOR", 0)
     # A notice doesn't go away before the story has read it.
@@ -118,27 +118,26 @@ class SteppedLoop(EngineLoop):
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
-        self._pacer = SteppedPacer()
+        self._pacer = self.playback.pacer = SteppedPacer()
         self._is_resting = False
 
     def is_settled(self, *, while_replaying: bool) -> bool:
         """The inbox is read first, because a turn that has emptied it has begun."""
         if self.past.is_under_way:
             return while_replaying and self._is_resting
-        return not self._inbox and self._is_resting and not self.past.is_under_way
+        return not self._inbox.messages and self._is_resting and not self.past.is_under_way
 
     def take_step(self) -> None:
         if self._pacer.playing:
             self._pacer.until_ns = self.world.now_ns + nanoseconds(_STEP_SECONDS * self._pacer.pace().effective_speed)
-            self._sink._next_sample_at = 0.0  # It spaces the values for graphs in real time.
+            self.present.sink._next_sample_at = 0.0  # It spaces the values for graphs in real time.
 
     def turn(self) -> float | None:
         self._is_resting = False
         rest_seconds = super().turn()
         is_behind = self._pacer.playing and self.world.now_ns < self._pacer.until_ns
-        has_work = (
-            self._inbox or self._stepping or self.is_mid_instant or is_behind or self.autosave.has_moments_to_store
-        )
+        is_simulating = is_behind or self.playback.fast_forward is not None or self.present.is_mid_instant
+        has_work = is_simulating or self._inbox.messages or self.autosave.has_moments_to_store
         self._is_resting = rest_seconds is None or not has_work
         if self._is_resting:
             _came_to_rest.set()

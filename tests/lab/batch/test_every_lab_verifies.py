@@ -73,7 +73,7 @@ class SlowLab:
     def _turn(self) -> None:
         self.loop.turn()
         self._outbox.drain()
-        assert not self.loop.has_crashed
+        assert not self.loop.present.has_crashed
 
     def _answer(self, answer: Future[_T]) -> _T:
         while not answer.done():
@@ -99,7 +99,8 @@ class SlowLab:
         while world.now_ns < until_ns:
             last_event = world.last_event
             self._turn()
-            if stops_amid and self.loop.is_mid_instant and world.now_ns > began_ns and world.last_event > last_event:
+            has_new_event = world.now_ns > began_ns and world.last_event > last_event
+            if stops_amid and self.loop.present.is_mid_instant and has_new_event:
                 break
         self.loop.pause()
 
@@ -187,7 +188,7 @@ def test_undo_in_the_middle_of_a_failover_leaves_none_of_its_events(tmp_path: Pa
     lab = SlowLab(tmp_path / "lab.hvlab", record_of("san"))
     assert lab.ask(CrashNode(min(lab.cluster.nodes))).accepted
     lab.run(600.0, stops_amid=True)
-    assert lab.loop.is_mid_instant
+    assert lab.loop.present.is_mid_instant
     assert lab.travel(lab.loop.past.undo).accepted
     assert lab.ask(PauseVm(min(lab.cluster.vms))).accepted
     assert lab.difference() is None

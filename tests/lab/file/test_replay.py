@@ -101,11 +101,11 @@ def test_replaying_the_journal_gives_the_same_world(
             loop.post(partial(loop.submit, request, answer))
             at_ns = loop.world.now_ns
             clock.now += 1e-6
-            loop._handle_messages(clock())
-            loop._send_receipts()
+            loop._inbox.run_messages(clock(), must_wait=lambda: False)
+            loop._requests.send_receipts()
             if answer.result(0).accepted:
                 journal.append(LoggedRequest(len(journal) + 1, at_ns, request))
-    assert not loop.has_crashed
+    assert not loop.present.has_crashed
     loop.pause()
     loop.turn()
     again = new_world(RECORD, seed=11)

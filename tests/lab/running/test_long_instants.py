@@ -39,7 +39,7 @@ def amid(bench: Callable[..., Bench], tmp_path: Path) -> Iterator[Bench]:
     asked: Future[Receipt] = Future()
     one.loop.post(partial(one.loop.submit, FailSan(SAN), asked))
     one.loop.post(one.loop.play)
-    while not (one.loop.is_mid_instant and one.loop.world.now_ns == LOST_NS):
+    while not (one.loop.present.is_mid_instant and one.loop.world.now_ns == LOST_NS):
         assert one.loop.world.now_ns <= LOST_NS
         one.turn()
     assert asked.result().accepted

@@ -86,7 +86,7 @@ class AnyPast(RuleBasedStateMachine):
     def turn(self) -> None:
         self.clock.now += 1.0
         self.loop.turn()
-        assert not self.loop.has_crashed
+        assert not self.loop.present.has_crashed
         for frame in self.outbox.drain():
             self.timeline = frame.timeline or self.timeline
 

@@ -30,7 +30,7 @@ from hvgui.gui.widgets.remark_list import RemarkLine, RemarkList
 from hvgui.gui.widgets.runbook_dialog import RunbookPage
 from hvgui.lab.maintenance.planning import Planner
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
-from hvgui.lab.running.engine_loop import EngineLoop
+from hvgui.lab.running.fast_forward import SkipToRehearsal
 from hvgui.requests.nodes.maintenance import PatchNodes
 from hvgui.requests.vms.settings import SetNotes
 from tests.harness.clusters.small_cluster import small_record, small_vm
@@ -160,8 +160,7 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     forecast = _forecast(qtbot, window)
     with monkeypatch.context() as held:
         # A small lab would be at the start before anybody could click.
-        go_on = EngineLoop._continue_stepping
-        held.setattr(EngineLoop, "_continue_stepping", lambda loop: None if loop._rehearsal else go_on(loop))
+        held.setattr(SkipToRehearsal, "advance", lambda *_: False)
         press(qtbot, window, "apply")
         assert window.answer.brief.outcome.startswith("Running the lab to Sat 22:00") and not window.form.isVisible()
         press(qtbot, window, "cancel job")
