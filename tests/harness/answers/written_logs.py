@@ -9,6 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.lab.incidents.from_logs.account import account_of_logs
+from tests.harness.answers.event_ids import EventId
 
 MIDNIGHT_MS = 1_793_577_600_000
 """November 2, 2026, in UTC."""
@@ -50,7 +51,7 @@ class WrittenLogs:
         for node in nodes.split():
             self.count += 1
             event = WindowsEvent(
-                self.count, time_ms, provider or usual_provider.value, number, fields, 0, level, message
+                self.count, time_ms, provider or usual_provider.value, int(number), fields, 0, level, message
             )
             self._events[node, log].append(event)
 
@@ -58,19 +59,20 @@ class WrittenLogs:
         self.add(seconds, node, number, name, f"id-of-{name}", *fields)
 
     def unclean_start(self, seconds: float, node: str, code: str = "0", button: str = "0") -> None:
-        self.add(seconds, node, 12)
-        self.add(seconds + 3, node, 41, code, "0", "0", "0", "0", "0", button)
-        self.add(seconds + 40, node, 1062, "CLUSTER")
+        self.add(seconds, node, EventId.WINDOWS_STARTED)
+        self.add(seconds + 3, node, EventId.UNCLEAN_END, code, "0", "0", "0", "0", "0", button)
+        self.add(seconds + 40, node, EventId.NODE_JOINED, "CLUSTER")
 
     def request(self, seconds: float, node: str, program: str = "shutdown.exe", account: str = r"LAB\kim") -> None:
-        self.add(seconds, node, 1074, rf"C:\Windows\{program} ({node})", node, "Geplant", "0", "Neustart", "", account)
+        process = rf"C:\Windows\{program} ({node})"
+        self.add(seconds, node, EventId.STOP_REQUESTED, process, node, "Geplant", "0", "Neustart", "", account)
 
     def clean_restart(self, seconds: float, node: str) -> None:
         self.request(seconds, node)
-        self.add(seconds + 20, node, 1063)
-        self.add(seconds + 30, node, 13)
-        self.add(seconds + 200, node, 12)
-        self.add(seconds + 240, node, 1062, "CLUSTER")
+        self.add(seconds + 20, node, EventId.SERVICE_STOPPED)
+        self.add(seconds + 30, node, EventId.WINDOWS_STOPPED)
+        self.add(seconds + 200, node, EventId.WINDOWS_STARTED)
+        self.add(seconds + 240, node, EventId.NODE_JOINED, "CLUSTER")
 
     def excerpts(self, without: Container[object] = ()) -> list[LogExcerpt]:
         """`without` has nodes, or pairs of a node and a log."""
