@@ -226,11 +226,6 @@ class CommandContext:
             by_kind.setdefault(kind, []).extend(group)
         self._by_kind = {kind: tuple(group) for kind, group in by_kind.items()}
 
-    @property
-    def kinds(self) -> frozenset[Kind]:
-        """The kinds of the selected objects."""
-        return frozenset(self._by_kind)
-
     def chosen(self, kinds: frozenset[Kind]) -> tuple[Ref, ...]:
         """Return the selected objects of these kinds. There is only one standalone host, so it needn't be selected."""
         if self.is_standalone and kinds == {Kind.NODE}:

@@ -434,7 +434,7 @@ def _storage_or_network(cluster: Cluster, ref: Ref) -> tuple[Section, ...]:
 
 def _disk(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> tuple[str, str]:
     place = f"{label(disk.controller)} {disk.controller_number}:{disk.controller_location}"
-    return f"{place}, {disk_size_text(cluster, vm, disk)}", disk.path
+    return f"{place}, {disk_size_text(cluster, disk)}", disk.path
 
 
 def _disk_sizes(cluster: Cluster, vm: VirtualMachine) -> Rows:

@@ -89,11 +89,6 @@ class MigrationSeries:
         return self.blackout[1] - self.blackout[0] if self.blackout else 0.0
 
     @property
-    def threshold_bytes(self) -> float:
-        """The threshold at the end of the latest pass, or 0 if unknown. It follows the speed of the migration."""
-        return self.passes[-1].threshold_bytes if self.passes else 0.0
-
-    @property
     def stall_seconds(self) -> float:
         """How long the VM's video stream stalled because of it."""
         return self.result.stall_seconds if self.result is not None else 0.0
@@ -134,7 +129,7 @@ def series_of_ended(
     result = task.result or MigrationResult(0.0, 0, 0.0, 0, converged=True)
     start = _start_seconds(task)
     end = in_seconds(task.ended_ns if task.ended_ns is not None else task.asked_ns)
-    blackout = _blackout_of(task, result, end)
+    blackout = _blackout_of(result, end)
     passes = _pass_spans(result.memory_passes)
     rows = _rows_of(recording)
     uses_rows = len(rows) >= _ENOUGH_ROWS or not passes
@@ -224,7 +219,7 @@ def _pass_spans(passes: tuple[MemoryPass, ...]) -> tuple[PassSpan, ...]:
     )
 
 
-def _blackout_of(task: Task, result: MigrationResult, end_seconds: float) -> _Span:
+def _blackout_of(result: MigrationResult, end_seconds: float) -> _Span:
     """Return the blackout, which follows the last pass of a live migration and ends with other tasks."""
     if result.blackout_seconds <= 0:
         return None

@@ -252,19 +252,18 @@ class Bridge(QObject):
         """Send a request to the session. If it is refused, `request_refused` is emitted."""
         self.submit_all((request,))
 
-    def submit_all(self, requests: Iterable[Request], *, starts_clock: bool = False, undo_step: object = None) -> None:
+    def submit_all(self, requests: Iterable[Request], *, starts_clock: bool = False) -> None:
         """Send requests one after the other, over several turns of the event loop if there are thousands.
 
-        Later requests wait for them. A single undo reverts them all, along with preceding ones with the same
-        `undo_step`.
+        Later requests wait for them. A single undo reverts them all.
 
         `starts_clock`: a paused clock starts if one of them needs time. On a followed cluster, the window offers a lab.
         """
         requests = tuple(requests)
         if not requests or self.hand_to_lab(WantedRehearsal(requests, asks_first=True)):
             return
-        step = object() if undo_step is None else undo_step
-        self._to_send.extend((request, step, starts_clock) for request in requests)
+        undo_step = object()
+        self._to_send.extend((request, undo_step, starts_clock) for request in requests)
         if not self._sending.is_busy:
             self._sending.begin(self._send_all())
 

@@ -20,7 +20,7 @@ from hvgui.gui.model.labels.vms import has_passes, pass_per_mille
 from hvgui.gui.style.translate import tr
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
-from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
@@ -103,11 +103,6 @@ class PlannedMigration(msgspec.Struct, frozen=True):
     def is_there(self) -> bool:
         """Whether the VM is on the target already."""
         return any(problem.code == "same-node" for problem in self.problems)
-
-    @property
-    def warnings(self) -> tuple[Problem, ...]:
-        """Return the warnings."""
-        return tuple(problem for problem in self.problems if problem.severity is Severity.WARNING)
 
 
 def cpu_shares(sample: MetricsSample | None) -> dict[NodeId, float]:

@@ -68,12 +68,6 @@ class Ballot:
     """Whether it's a witness disk whose vote is counted although the nodes have yet to bring it online."""
 
     @property
-    def drawing(self) -> tuple[str, str]:
-        """Return the names of the icon and of its color, for a caller that has no theme."""
-        name, tint = self.icon
-        return name, tint.value
-
-    @property
     def text(self) -> str:
         """Return the name, the state and the vote in one line."""
         return f"{self.name}: {self.state}, {self.vote_text}"

@@ -123,17 +123,6 @@ class TableModel(QStandardItemModel):
         with QSignalBlocker(self):
             self.setRowCount(number)
 
-    def put(self, rows: Iterable[Any]) -> None:
-        """Add rows or replace those with the same key."""
-        changed = self._by_key(rows)
-        self.known.update(changed)
-        numbers = {number: row for key, row in changed.items() if (number := self.row_of(key)) is not None}
-        for number, row in numbers.items():
-            self._rows[number] = row
-        self.notify_rows(numbers)
-        if self._sorted_by is not None:
-            self.rearrange()
-
     def set_filter(self, text: str) -> None:
         """Show only rows that contain the text."""
         text = text.strip().casefold()

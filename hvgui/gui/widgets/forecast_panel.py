@@ -32,15 +32,8 @@ class ForecastPanel(AnswerView):
     answered = Signal(object)
     """Emitted with the Forecast that is now shown."""
 
-    def __init__(
-        self,
-        context: CommandContext,
-        parent: QWidget | None,
-        picture: QWidget | None = None,
-        *,
-        max_lines: int = MAX_LINES,
-    ) -> None:
-        super().__init__(parent, "forecast", picture, max_lines=max_lines)
+    def __init__(self, context: CommandContext, parent: QWidget | None, *, max_lines: int = MAX_LINES) -> None:
+        super().__init__(parent, "forecast", max_lines=max_lines)
         self.setObjectName("forecasts")
         self.setAccessibleName(tr("Forecast"))
         self.setMinimumWidth(_NARROWEST)

@@ -70,7 +70,6 @@ MAX_VHD_BYTES = 2040 * GIB
 MIN_BYTES = 3 * MIB
 """The smallest VHD that Hyper-V makes."""
 _BLOCK_BYTES = 2 * MIB
-_GROWING_KINDS = (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
 _SECTOR_BYTES = 512
 MAX_NAME_DIGITS = 6
 """A longer number at the end of a file name isn't a count."""

@@ -218,17 +218,6 @@ class HealthReport(msgspec.Struct, frozen=True):
         """Return how many findings of a severity are open."""
         return sum(finding.severity is severity for finding in self.open_findings)
 
-    @property
-    def counts_text(self) -> str:
-        """Return `1 critical, 5 warnings, 2 smaller`. The first number is that of the badge."""
-        warnings = self.count(HealthSeverity.WARNING)
-        counts = (
-            (self.count(HealthSeverity.CRITICAL), "critical"),
-            (warnings, plural(warnings, "warning", "warnings")),
-            (self.count(HealthSeverity.INFO), "smaller"),
-        )
-        return ", ".join(f"{count:,} {words}" for count, words in counts if count)
-
     def finding(self, key: str) -> HealthFinding | None:
         """Return the finding with this key, if there is one."""
         return next((finding for finding in self.findings if finding.key == key), None)

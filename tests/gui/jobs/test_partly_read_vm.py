@@ -101,4 +101,4 @@ def test_picture_of_a_move_has_what_the_job_copies(tmp_path):
 
 def test_only_the_assumed_size_is_worded_as_unknown(tmp_path):
     cluster, vm = _lab(tmp_path, is_disk_read=False)
-    assert [disk_size_text(cluster, vm, disk) for disk in vm.disks] == ["200 GB", "size unknown", "100 GB"]
+    assert [disk_size_text(cluster, disk) for disk in vm.disks] == ["200 GB", "size unknown", "100 GB"]

@@ -9,7 +9,6 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, NodeDrive, San, VirtualDisk, Volume
-from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import is_volume_state_unread
@@ -141,7 +140,7 @@ def disk_text(cluster: Cluster, owner: NodeId, disk: VirtualDisk) -> tuple[str, 
     return unless_unread(access_text(access), is_unread=is_unread)
 
 
-def disk_size_text(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> str:
+def disk_size_text(cluster: Cluster, disk: VirtualDisk) -> str:
     """Return the virtual size of a disk, unless it's only assumed."""
     return tr("size unknown") if source_of(cluster, Input.DISK_SIZES, disk).is_guess else format_bytes(disk.size_bytes)
 

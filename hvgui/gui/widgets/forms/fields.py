@@ -334,22 +334,12 @@ class ExactNumber(QDoubleSpinBox):
     The number is `factor` times what is shown.
     """
 
-    def __init__(
-        self,
-        number: float,
-        parent: QWidget | None = None,
-        *,
-        span: tuple[float, float],
-        decimals: int = 1,
-        suffix: str = "",
-        factor: float = 1.0,
-    ) -> None:
+    def __init__(self, number: float, *, span: tuple[float, float], decimals: int = 1, factor: float) -> None:
         """`span`: minimum and maximum in the unit that is shown."""
-        super().__init__(parent)
+        super().__init__()
         self._factor = factor
         self.setDecimals(decimals)
         self.setRange(*span)
-        self.setSuffix(suffix)
         self.setGroupSeparatorShown(True)
         self.show_number(number)
 

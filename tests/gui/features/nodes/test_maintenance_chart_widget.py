@@ -62,7 +62,7 @@ def test_size_follows_the_rows_and_the_width(qtbot: QtBot, chart: MaintenanceCha
         chart.show_forecast(made_up_night(64))
         chart.resize(500, chart.height())
         assert chart.height() == height, "so many nodes aren't laid out in one turn"
-    chart.choose_node("NODE64")
+    chart.show_chosen(next(item for item in chart.items() if chart.subject_of(item) == "NODE64"))
     assert height < chart.place_of(chart.current).bottom() < chart.height()
     assert chart.place_of(chart.current).width() == 500
 

@@ -49,7 +49,6 @@ def test_trouble_in_the_line_is_the_top_of_fix_first_and_the_badge_counts_it(nam
     ]
     badge = badge_of(report)
     assert badge.number == sum(item.tone == badge.tone for item in trouble)
-    assert report.counts_text.startswith(f"{badge.number} ")
     lacks_capacity = report.node_failure is not None and report.node_failure.rating is Rating.BAD
     assert lacks_capacity == any(report.node_failure.title in item.text for item in trouble)
 

@@ -130,7 +130,7 @@ def test_what_was_not_read_looks_unknown_everywhere(furnished, tmp_path):
         "Volume2": "Online, size not read",
     }
     ballots = count_votes(view.cluster, view.quorum_status).ballots
-    assert [ballot.drawing for ballot in ballots[1:3]] == [("server-2", "good"), ("server-2", "muted")]
+    assert [ballot.icon for ballot in ballots[1:3]] == [("server-2", Rating.GOOD), ("server-2", Rating.UNKNOWN)]
     assert {rating for _, rating in looks.values()} == {Rating.GOOD, Rating.UNKNOWN}
     assert counts_text(view, Ref(Kind.NODES)) == "3 nodes up. HV3 wasn't read."
     releases = [NODE_TABLE.column("release").cell(view, node) for node in view.cluster.nodes.values()]

@@ -76,10 +76,6 @@ class MaintenanceChart(SpotChart):
         if self._now_x() != before:
             self.update()
 
-    def choose_node(self, name: str) -> None:
-        """Select the row of a node and scroll to it, without a signal."""
-        self.show_chosen(next((item for item in self.items() if self.subject_of(item) == name), None))
-
     # Items
 
     def spot_rows(self) -> Sequence[Sequence[ChartSpot]]:

@@ -55,7 +55,7 @@ def _name_of(partition: Partition) -> str:
 def _inside(cluster: Cluster, vm: VirtualMachine, seen: GuestDisk) -> str:
     """Describe what the guest has stored on the disk."""
     if is_imported(cluster):
-        size = disk_size_text(cluster, vm, seen.disk)
+        size = disk_size_text(cluster, seen.disk)
         return tr("{disk}: {size}. Its contents weren't read.", disk=seen.disk.name, size=size)
     parts = seen.contents.partitions
     volumes = ", ".join(filter(None, map(_name_of, parts))) or tr("no volumes")

@@ -14,7 +14,6 @@ from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards.panels import PageGround, Panel
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
@@ -27,8 +26,6 @@ from hvgui.gui.widgets.controls import Label, enable_unless, hbox, popup_menu, s
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 
-ActionRequest = tuple[str, VmId, int]
-"""The ID of a `CheckpointAction`, its VM and its checkpoint. 0: none is selected."""
 _MIN_PART = 48
 """Minimum height of tree and files on a small screen: the header and one row."""
 
@@ -40,7 +37,7 @@ class SnapshotsTab(PageGround):
     """The tree of a VM's checkpoints above its disk files. It emits `wanted` for a command, and its owner runs that."""
 
     wanted = Signal(object)
-    """Emitted with an `ActionRequest`."""
+    """Emitted with the ID of a `CheckpointAction`, its VM and its checkpoint, or 0 if none is selected."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         super().__init__(parent)

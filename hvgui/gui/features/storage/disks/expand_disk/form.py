@@ -91,7 +91,7 @@ class ExpandDiskForm(JobForm):
         if self._selected is None:
             return ""
         disk = self._selected.disk
-        return f"{disk.name}\n{disk_size_text(self.cluster, self.vm, disk)}, {label(disk.kind)}, {slot_text(disk.slot)}"
+        return f"{disk.name}\n{disk_size_text(self.cluster, disk)}, {label(disk.kind)}, {slot_text(disk.slot)}"
 
     def propose_another(self) -> None:
         """Enter the next round size of the selected disk."""
