@@ -590,6 +590,10 @@ class Cluster:
         """Return the tasks from or to a node, waiting or running, oldest first."""
         return tuple(map(self.tasks.__getitem__, self._tasks_on.get(node, ())))
 
+    def task_of(self, vm: VirtualMachine) -> Task | None:
+        """Return the task that a VM is busy with, if any."""
+        return None if vm.task is None else self.tasks.get(vm.task)
+
     def task_ids_on(self, node: NodeId) -> tuple[TaskId, ...]:
         """Return the IDs of `tasks_on`."""
         return tuple(self._tasks_on.get(node, ()))

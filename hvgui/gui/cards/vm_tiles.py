@@ -158,5 +158,5 @@ def tile_mark(vm: VirtualMachine, look: Look) -> tuple[str, Tone | None]:
 
 def needs_memory(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a VM is only temporarily without memory, because it has failed or is in a quick migration."""
-    task = None if vm.task is None else cluster.tasks.get(vm.task)
+    task = cluster.task_of(vm)
     return vm.state is VmState.CRITICAL or (task is not None and task.kind is TaskKind.QUICK_MIGRATION)

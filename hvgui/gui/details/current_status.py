@@ -248,7 +248,7 @@ def _status_of_vm(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> St
 
 def _own_status_of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
     cluster = cluster_view.cluster
-    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    task = cluster.task_of(vm)
     if task is not None:
         return task_status(cluster_view, task)
     if vm.is_failed:

@@ -107,7 +107,7 @@ def _plain_fact(cluster: Cluster, ref: Ref) -> str:
 
 def _migration_step(cluster_view: ClusterView, vm: VmId) -> str:
     record = cluster_view.cluster.vms[vm]
-    task = cluster_view.cluster.tasks.get(record.task) if record.task is not None else None
+    task = cluster_view.cluster.task_of(record)
     if task is None or not task.kind.is_migration:
         return ""
     return task_step(cluster_view, task)

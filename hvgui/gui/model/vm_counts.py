@@ -70,7 +70,7 @@ class VmCounts:
         return states
 
     def _state(self, vm: VirtualMachine) -> str:
-        task = None if vm.task is None else self._cluster.tasks.get(vm.task)
+        task = self._cluster.task_of(vm)
         if task is not None and task.kind.is_migration and task.state is TaskState.RUNNING:
             return tr("Moving")
         return vm_status(self._cluster, vm)

@@ -74,7 +74,7 @@ def _state_in_full(view: ClusterView, vm: VirtualMachine) -> str:
 
 
 def _task_of(view: ClusterView, vm: VirtualMachine) -> Task | None:
-    return None if vm.task is None else view.cluster.tasks.get(vm.task)
+    return view.cluster.task_of(vm)
 
 
 def _move_per_mille(view: ClusterView, vm: VirtualMachine) -> int | None:

@@ -20,7 +20,7 @@ def returning_vms(cluster: Cluster) -> list[VirtualMachine]:
 
 
 def _is_returning(cluster: Cluster, vm: VirtualMachine) -> bool:
-    task = None if vm.task is None else cluster.tasks.get(vm.task)
+    task = cluster.task_of(vm)
     if vm.starts_again or (task is not None and (task.is_start or task.kind is TaskKind.FAILOVER)):
         return True
     if vm.state is not VmState.CRITICAL:

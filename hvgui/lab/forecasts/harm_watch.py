@@ -179,7 +179,7 @@ def _stopping_on_request(world: World) -> Iterator[VmId]:
 
 def _is_on_its_way(world: World, vm: VirtualMachine) -> bool:
     """Return whether a VM is in the middle of a restart or a move, at which a forecast has ended."""
-    task = world.cluster.tasks.get(vm.task) if vm.task is not None else None
+    task = world.cluster.task_of(vm)
     return task is not None and (task.kind.is_migration or task.kind in _RESTARTING_TASKS)
 
 

@@ -382,7 +382,7 @@ def _why_it_stops(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) ->
 
 
 def _stop_cause(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> StopCause:
-    task = None if now.task is None else cluster.tasks.get(now.task)
+    task = cluster.task_of(now)
     is_quick = task is not None and task.kind is TaskKind.QUICK_MIGRATION
     is_move = task is not None and task.kind is TaskKind.MOVE
     cases = (

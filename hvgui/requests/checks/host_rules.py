@@ -191,7 +191,7 @@ def _runs_or_starts(cluster: Cluster, vm: VmId) -> bool:
         return False
     if record.state.holds_memory:
         return True
-    task = None if record.task is None else cluster.tasks.get(record.task)
+    task = cluster.task_of(record)
     return task is not None and (task.kind is TaskKind.FAILOVER or task.is_start)
 
 
@@ -230,7 +230,7 @@ def belongs_with_vms_of(cluster: Cluster, volume: VolumeId, node: NodeId) -> boo
 def place_of_vm(cluster: Cluster, vm: VmId) -> NodeId:
     """Return the node that a VM is on, or on its way to."""
     record = cluster.vms[vm]
-    task = cluster.tasks.get(record.task) if record.task is not None else None
+    task = cluster.task_of(record)
     return record.owner if task is None else task.target
 
 

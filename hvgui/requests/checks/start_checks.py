@@ -317,7 +317,7 @@ def _can_start(vm: VirtualMachine) -> bool:
 
 def is_started_for_others(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a VM in a group set is being started."""
-    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    task = cluster.task_of(vm)
     is_starting = task is not None and task.kind is TaskKind.START
     return is_starting and any(vm.id in group_set.vms for group_set in cluster.group_sets.sets)
 

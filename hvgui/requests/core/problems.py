@@ -120,7 +120,7 @@ def held_by(cluster: Cluster, vm: VirtualMachine) -> TaskId | None:
 
     Merging the files of deleted snapshots yields to any request, and continues afterwards.
     """
-    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    task = cluster.task_of(vm)
     if task is not None and task.kind is TaskKind.MERGE:
         return None
     return vm.task

@@ -120,7 +120,7 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
 
     def _bound_vm_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Check that the node that hosts the VM, or will host it, remains a possible owner."""
-        task = cluster.tasks.get(vm.task) if vm.task is not None else None
+        task = cluster.task_of(vm)
         places = [vm.owner] if vm.state.holds_memory else []
         if task is not None:
             places += [task.source, task.target]

@@ -257,7 +257,7 @@ class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
 
 
 def _waits_to_start(cluster: Cluster, vm: VirtualMachine) -> bool:
-    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    task = cluster.task_of(vm)
     return task is not None and task.kind is TaskKind.START and task.phase is Phase.WAITING_TO_START
 
 

@@ -319,7 +319,7 @@ def switch_table(cluster: Cluster) -> tuple[SwitchRow, ...]:
 
 def known_at(cluster: Cluster, vm: VirtualMachine) -> NodeId:
     """Return the node to which the switch sends packets for a VM."""
-    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    task = cluster.task_of(vm)
     if task is not None and task.phase is Phase.ARP:
         return task.source
     return vm.owner

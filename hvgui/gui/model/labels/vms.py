@@ -117,7 +117,7 @@ def vm_activity(cluster_view: ClusterView, vm: VirtualMachine) -> str:
 
     For a waiting VM, return the reason; otherwise an empty text.
     """
-    task = cluster_view.cluster.tasks.get(vm.task) if vm.task is not None else None
+    task = cluster_view.cluster.task_of(vm)
     if task is None:
         return vm.pending
     if not task.kind.is_migration:

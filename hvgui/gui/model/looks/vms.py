@@ -97,5 +97,5 @@ def _lacks_network(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def _is_migrating(cluster: Cluster, vm: VirtualMachine) -> bool:
-    task = None if vm.task is None else cluster.tasks.get(vm.task)
+    task = cluster.task_of(vm)
     return task is not None and task.kind.is_migration and task.state is TaskState.RUNNING

@@ -12,7 +12,7 @@ from hvgui.gui.style.translate import counted, tr
 
 
 def _whereabouts(cluster: Cluster, vm: VirtualMachine) -> str:
-    task = None if vm.task is None else cluster.tasks.get(vm.task)
+    task = cluster.task_of(vm)
     if task is not None and task.target in cluster.nodes and task.target != vm.owner:
         return tr("{vm} is moving to {node}.", vm=vm.name, node=cluster.nodes[task.target].name)
     return tr("{vm} is {state} on {node}.", vm=vm.name, state=label(vm.state), node=cluster.nodes[vm.owner].name)
