@@ -12,7 +12,7 @@ from hvgui.cluster.rules.effects import Effect, configuring
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.core.powershell import on_node
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
-from hvgui.requests.core.request import Request, node_name, vm_name
+from hvgui.requests.core.request import Request, no_such_vm, node_name
 from hvgui.requests.findings.join import with_findings
 
 
@@ -46,7 +46,7 @@ class FreeVmRequest(JoinedRequest, frozen=True):
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         holder = held_by(cluster, vm)
         if holder is not None:
             return (busy_problem(cluster, vm, holder),)

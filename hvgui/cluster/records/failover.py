@@ -81,6 +81,10 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         """Return the enabled rules, soft ones too."""
         return tuple(rule for rule in self.rules if rule.enabled)
 
+    def named(self, name: str) -> AffinityRule | None:
+        """Return the rule with a name, whatever its case."""
+        return next((rule for rule in self.rules if rule.name.casefold() == name.casefold()), None)
+
     def without(self, *, vm: VmId | None = None, volume: VolumeId | None = None) -> AffinityRules:
         """Return the rules after a VM was deleted, or a volume removed. A rule is kept even with a single member."""
         left = (

@@ -237,10 +237,6 @@ def _functional_level(_request: Request, _before: Cluster, after: Cluster) -> It
     yield value_is("The functional level", "(Get-Cluster).ClusterFunctionalLevel", after.profile.functional_level)
 
 
-def _rule_named(cluster: Cluster, name: str) -> AffinityRule | None:
-    return next((rule for rule in cluster.affinity.rules if rule.name.casefold() == name.casefold()), None)
-
-
 @RESULTS.register(affinity.AddAffinityRule, affinity.SetAffinityRule, affinity.RemoveAffinityRule)
 def _affinity_rule_results(
     request: affinity.AddAffinityRule | affinity.SetAffinityRule | affinity.RemoveAffinityRule,
@@ -249,8 +245,8 @@ def _affinity_rule_results(
 ) -> Iterator[str]:
     name = request.name
     lookup = f"Get-ClusterAffinityRule | {where_name_is(name)}"
-    old = _rule_named(before, name)
-    new = _rule_named(after, name)
+    old = before.affinity.named(name)
+    new = after.affinity.named(name)
     yield count_is(f"rules named {name}", lookup, int(new is not None))
     vms = dict.fromkeys(vm for rule in (old, new) if rule is not None for vm in rule.vms)
 

@@ -76,7 +76,7 @@ from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.lack_of_room import LackOfMemory
 from hvgui.requests.core.powershell import quoted
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, lun_name, vm_names, warning
-from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 
 _STOPPED_STATES = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
 
@@ -88,7 +88,7 @@ def mover_problems(cluster: Cluster, vm_id: VmId, to: NodeId) -> tuple[Problem, 
     """Check that the VM and the node exist, and that no task uses the VM."""
     vm = cluster.vms.get(vm_id)
     if vm is None:
-        return (Problem("no-such-vm", f"{vm_name(cluster, vm_id)} wasn't found in this cluster."),)
+        return (no_such_vm(cluster, vm_id),)
     if to not in cluster.nodes:
         return (Problem("no-such-node", f"{node_name(cluster, to)} wasn't found in this cluster."),)
     holder = held_by(cluster, vm)

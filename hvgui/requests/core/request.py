@@ -156,6 +156,11 @@ def node_name(cluster: Cluster, node: NodeId) -> str:
     return name_or(cluster.nodes.get(node), f"Node {node}")
 
 
+def no_such_vm(cluster: Cluster, vm: VmId) -> Problem:
+    """Return the refusal of a request on a VM that doesn't exist."""
+    return Problem("no-such-vm", f"{vm_name(cluster, vm)} wasn't found in this cluster.")
+
+
 _NAMES: dict[str, Callable[[Cluster, Any], str]] = {
     "vm": vm_name,
     "node": node_name,

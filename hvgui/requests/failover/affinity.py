@@ -61,7 +61,7 @@ class AddAffinityRule(JoinedRequest, frozen=True, tag="add-affinity-rule"):
             yield Problem(
                 "name", "An affinity rule's name must have 1 to 100 characters on one line.", "Enter another name."
             )
-        elif any(rule.name.casefold() == self.name.casefold() for rule in cluster.affinity.rules):
+        elif cluster.affinity.named(self.name) is not None:
             yield Problem("name-taken", f"There is already an affinity rule named {self.name}.", "Enter another name.")
         yield from _rule_problems(cluster, self.rule())
 
@@ -107,7 +107,7 @@ class SetAffinityRule(JoinedRequest, frozen=True, tag="set-affinity-rule"):
         )
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
-        before = _rule_named(cluster, self.name)
+        before = cluster.affinity.named(self.name)
         if before is None:
             return (_no_such_rule(self.name),)
         is_switched_only = (self.kind, self.vms, self.volumes) == (None, None, None)
@@ -118,7 +118,7 @@ class SetAffinityRule(JoinedRequest, frozen=True, tag="set-affinity-rule"):
     def statements(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.affinity_rules:
             return _no_rules_comment(cluster)
-        before = _rule_named(cluster, self.name) or AffinityRule(self.name, AffinityKind.SAME_NODE, ())
+        before = cluster.affinity.named(self.name) or AffinityRule(self.name, AffinityKind.SAME_NODE, ())
         rule = self.rule(before)
         kind = "" if self.kind is None else f" -RuleType {RULE_TYPES[self.kind]}"
         enabled = "" if self.enabled is None else f" -Enabled {int(self.enabled)}"
@@ -145,7 +145,7 @@ class RemoveAffinityRule(JoinedRequest, frozen=True, tag="remove-affinity-rule")
         return f"Remove the affinity rule {self.name[:100]}"
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
-        if _rule_named(cluster, self.name) is not None:
+        if cluster.affinity.named(self.name) is not None:
             return ()
         return (_no_such_rule(self.name),)
 
@@ -180,10 +180,6 @@ def _members_text(cluster: Cluster, vms: Iterable[VmId], volumes: Iterable[Volum
     if known_vms or known_volumes:
         return member_names(cluster, known_vms, known_volumes)
     return "virtual machines"
-
-
-def _rule_named(cluster: Cluster, name: str) -> AffinityRule | None:
-    return next((rule for rule in cluster.affinity.rules if rule.name.casefold() == name.casefold()), None)
 
 
 def _no_such_rule(name: str) -> Problem:

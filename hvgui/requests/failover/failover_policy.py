@@ -41,7 +41,7 @@ from hvgui.requests.core.powershell import (
     where_name_is,
 )
 from hvgui.requests.core.problems import Problem, warning
-from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 
 _DAY_HOURS = 24
 _NOT_SET = 4_294_967_295
@@ -78,7 +78,7 @@ class _PolicyRequest(JoinedRequest, frozen=True):
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         if not vm.highly_available:
             text = f"{vm.name} has no failover policy because it isn't clustered."
             return (Problem("not-clustered", text, "Make it highly available first."),)
@@ -307,7 +307,7 @@ class SetGroupSet(JoinedRequest, frozen=True, tag="set-group-set"):
             yield Problem("name", "The name of a set must have 1 to 100 characters on one line.", "Enter another name.")
         unknown = next((vm for vm in self.vms if vm not in cluster.vms), None)
         if unknown is not None:
-            yield Problem("no-such-vm", f"{vm_name(cluster, unknown)} wasn't found in this cluster.")
+            yield no_such_vm(cluster, unknown)
         if not self.vms:
             yield Problem("too-few", f"No virtual machine is selected for set {self.name}.", "Select at least one.")
         missing = next((earlier for earlier in self.after if cluster.group_sets.named(earlier) is None), None)

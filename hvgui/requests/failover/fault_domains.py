@@ -19,7 +19,7 @@ from hvgui.requests.checks.site_checks import fault_domain_release_problems, pla
 from hvgui.requests.checks.storage_checks import loss_warnings, vms_on_san
 from hvgui.requests.core.powershell import comment, get, get_role, quoted, steps
 from hvgui.requests.core.problems import Problem, blockers, san_name, warning
-from hvgui.requests.core.request import Request, node_name, node_names, vm_name
+from hvgui.requests.core.request import Request, no_such_vm, node_name, node_names, vm_name
 from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.sans import FailSan, RestoreSan, SanRequest
@@ -135,7 +135,7 @@ class SetPreferredSite(JoinedRequest, frozen=True, tag="set-preferred-site"):
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.vm is not None and self.vm not in cluster.vms:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         problems = fault_domain_release_problems(cluster)
         sites = sites_of(cluster)
         if problems or not self.site or self.site in sites:

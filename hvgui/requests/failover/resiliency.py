@@ -26,7 +26,7 @@ from hvgui.requests.core.powershell import (
     steps,
 )
 from hvgui.requests.core.problems import Problem, warning
-from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.core.request import no_such_vm, node_name
 
 LONGEST_PERIOD_SECONDS = 7 * 86_400.0
 MAX_ISOLATIONS = 1_000
@@ -113,7 +113,7 @@ class SetVmResiliency(JoinedRequest, frozen=True, tag="set-vm-resiliency"):
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         problems = tuple(period_problems(self.resiliency_seconds or 0.0, self.storage_pause_seconds or 0.0))
         if problems:
             return problems

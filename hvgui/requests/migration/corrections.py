@@ -8,7 +8,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.migration_networks import migration_bytes_per_second
 from hvgui.requests.core.problems import Problem
-from hvgui.requests.core.request import vm_name
+from hvgui.requests.core.request import no_such_vm
 
 _MAX_SECONDS = 86_400.0
 
@@ -26,7 +26,7 @@ class EnterMigrationTime(JoinedRequest, frozen=True, tag="enter-migration-time")
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         if not 1.0 <= self.took_seconds <= _MAX_SECONDS:
             return (Problem("time", "The time of the migration must be between 1 s and 24 h."),)
         if not link_bytes_per_second(cluster, vm):

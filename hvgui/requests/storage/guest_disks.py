@@ -28,7 +28,7 @@ from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.needs import VM_STATE, Facts
 from hvgui.requests.core.powershell import comment, quoted, whole_megabytes
 from hvgui.requests.core.problems import Problem, warning
-from hvgui.requests.core.request import vm_name
+from hvgui.requests.core.request import no_such_vm, vm_name
 
 FILE_SYSTEMS = ("NTFS", "FAT32", "exFAT")
 MAX_FAT32_BYTES = 32 * 1024 * MIB
@@ -47,7 +47,7 @@ class GuestDiskRequest(JoinedRequest, frozen=True):
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         problems = guest_problems(vm, cluster)
         if problems:
             return problems

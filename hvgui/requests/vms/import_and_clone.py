@@ -45,7 +45,7 @@ from hvgui.requests.core.powershell import (
     where_name_is,
 )
 from hvgui.requests.core.problems import Problem, warning
-from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 from hvgui.requests.vms.import_needs import arrival_blind_spots, arrival_needs
 from hvgui.requests.vms.import_script import SYSPREP, import_script, in_export_folder
 
@@ -139,7 +139,7 @@ class RecordExport(JoinedRequest, frozen=True, tag="record-export"):
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.vm not in cluster.vms:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         return tuple(export_warnings(cluster, cluster.vms[self.vm]))
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:

@@ -49,7 +49,7 @@ from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.needs import ROOM_FOR_VMS, STATES, Facts, Needs
 from hvgui.requests.core.powershell import get_vm, is_2012, on_role, vm_by_wmi
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, vm_names, warning
-from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 
 _TRANSITIONAL_STATES = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)
 
@@ -78,7 +78,7 @@ class VmRequest(JoinedRequest, frozen=True):
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         holder = held_by(cluster, vm)
         if holder is not None and vm.state is not VmState.STARTING:
             return (busy_problem(cluster, vm, holder),)

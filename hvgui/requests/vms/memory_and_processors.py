@@ -55,7 +55,7 @@ from hvgui.requests.core.powershell import (
     steps,
 )
 from hvgui.requests.core.problems import Problem, blockers, warning
-from hvgui.requests.core.request import Request, vm_name
+from hvgui.requests.core.request import Request, no_such_vm, vm_name
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_needs import memory_blind_spots, memory_needs
 
@@ -378,7 +378,7 @@ class SetLoad(JoinedRequest, frozen=True, tag="set-load"):
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.vm not in cluster.vms:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         curves = (self.load.cpu, self.load.memory, self.load.disk_iops, self.load.network_bytes_per_second)
         faults = [sentence for curve in curves for sentence in _curve_faults(curve)]
         return tuple(

@@ -59,7 +59,7 @@ from hvgui.requests.core.powershell import (
     steps,
 )
 from hvgui.requests.core.problems import Problem, warning
-from hvgui.requests.core.request import node_name, vm_name
+from hvgui.requests.core.request import no_such_vm, node_name, vm_name
 
 LONGEST_NOTES = 10_000
 
@@ -158,7 +158,7 @@ class SetNotes(JoinedRequest, frozen=True, tag="set-notes"):
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.vm not in cluster.vms:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         if len(self.notes) > LONGEST_NOTES:
             text = f"Can't save notes with {len(self.notes):,} characters because the maximum is {LONGEST_NOTES:,}."
             return (Problem("notes", text, "Shorten them."),)
@@ -382,7 +382,7 @@ class SetAutomaticActions(JoinedRequest, frozen=True, tag="set-automatic-actions
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
         if vm is None:
-            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+            return (no_such_vm(cluster, self.vm),)
         if vm.highly_available and (self.start, self.delay_seconds) not in _unchanged_start_settings(vm):
             text = f"Can't set the automatic start of {vm.name} because it's clustered."
             return (Problem("clustered", text, "The cluster decides when it starts. Set its failover policy instead."),)
