@@ -102,9 +102,7 @@ class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
             _fail(world, self, cause)
 
     def storage_changed(self, world: World) -> None:
-        flow = transfers.reroute_state_flow(world, self, self.flow)
-        if flow != self.flow:
-            keep(world, replace(self, flow=flow))
+        transfers.reroute_transfer(world, self, self.flow)
 
     def turned_off(self, world: World) -> None:
         if self.step is FailoverStep.STARTING:
@@ -200,11 +198,7 @@ def start_queued(world: World, nodes: Iterable[NodeId]) -> None:
 def _read_saved_state(world: World, procedure: Failover) -> None:
     vm = register.power_on(world, world.cluster.vms[procedure.vm], VmState.RESTORING)
     register.enter(world, procedure.task, Phase.READING)
-    flow = transfers.open_state_flow(world, procedure.task, vm)
-    if flow is None:
-        keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
-    else:
-        keep(world, replace(procedure, flow=flow))
+    transfers.transfer_state(world, procedure, vm)
 
 
 def _boot(world: World, procedure: Failover) -> None:

@@ -353,6 +353,22 @@ def reroute_state_flow(
     return flow
 
 
+def transfer_state(world: World, procedure: Procedure, vm: VirtualMachine) -> None:
+    """Let a procedure write or read a VM's saved state: through its `flow`, or by its timer on a node's own disk."""
+    flow = open_state_flow(world, procedure.task, vm)
+    if flow is None:
+        keep_until(world, procedure, local_seconds(world.cluster, vm))
+    else:
+        keep(world, replace(procedure, flow=flow))
+
+
+def reroute_transfer(world: World, procedure: Procedure, flow: int | None, offload: Offload = NO_OFFLOAD) -> None:
+    """Reroute a procedure's `flow`, and keep the one that takes its place."""
+    new_flow = reroute_state_flow(world, procedure, flow, offload)
+    if new_flow != flow:
+        keep(world, replace(procedure, flow=new_flow))
+
+
 def _state_cap(world: World, vm: VirtualMachine, offload: Offload) -> float:
     as_earlier = job_bytes_per_second(world.cluster, vm.disks)
     return min(max_bytes_per_second(world.cluster, vm.disks), as_earlier, offload.max_bytes_per_second)

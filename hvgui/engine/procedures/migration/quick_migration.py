@@ -166,9 +166,7 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
             _fail_because(world, self, f"{cause}{_restore_sentence(world, self)}")
 
     def storage_changed(self, world: World) -> None:
-        flow = transfers.reroute_state_flow(world, self, self.flow)
-        if flow != self.flow:
-            keep(world, replace(self, flow=flow))
+        transfers.reroute_transfer(world, self, self.flow)
 
 
 @handles(QuickMigrate)
@@ -194,11 +192,7 @@ def save_first(world: World, procedure: QuickMigration, vm: VirtualMachine) -> N
     title = _title(world, procedure)
     world.log_event("quick-migrate-began", f"{title} started", vm=vm.id, node=procedure.target, task=procedure.task)
     register.keep_vm(world, replace(vm, state=VmState.SAVING))
-    flow = transfers.open_state_flow(world, procedure.task, vm)
-    if flow is None:
-        keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
-    else:
-        keep(world, replace(procedure, flow=flow))
+    transfers.transfer_state(world, procedure, vm)
 
 
 def _flush_state(world: World, procedure: QuickMigration) -> None:

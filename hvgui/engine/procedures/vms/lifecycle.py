@@ -265,7 +265,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         _retry_start(world, self)
 
     def storage_changed(self, world: World) -> None:
-        _reroute(world, self)
+        transfers.reroute_transfer(world, self, self.flow)
 
 
 def _retry_start(world: World, procedure: Start) -> None:
@@ -333,7 +333,7 @@ def _power_on(world: World, procedure: Start, vm: VirtualMachine) -> None:
         return
     vm = register.power_on(world, vm, VmState.RESTORING)
     _log_step(world, procedure, "start-began", f"{vm.name} is being restored from its saved state")
-    _transfer_state(world, procedure, vm)
+    transfers.transfer_state(world, procedure, vm)
 
 
 def _finish_start(world: World, procedure: Start) -> None:
@@ -410,36 +410,22 @@ class Save(Procedure, frozen=True, kw_only=True, tag="save"):
         _fail_without_storage(world, self, cause, f"Saving {world.cluster.vms[self.vm].name}")
 
     def storage_changed(self, world: World) -> None:
-        _reroute(world, self)
+        transfers.reroute_transfer(world, self, self.flow)
 
 
 def begin_save(world: World, procedure: Save, vm: VirtualMachine) -> None:
     """Stop a VM and begin to save its memory."""
     register.keep_vm(world, replace(vm, state=VmState.SAVING))
     _log_step(world, procedure, "save-began", f"{vm.name} is being saved")
-    _transfer_state(world, procedure, vm)
+    transfers.transfer_state(world, procedure, vm)
 
 
 # Shared by these procedures
 
 
-def _transfer_state(world: World, procedure: Start | Save, vm: VirtualMachine) -> None:
-    flow = transfers.open_state_flow(world, procedure.task, vm)
-    if flow is None:
-        keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
-    else:
-        keep(world, replace(procedure, flow=flow))
-
-
 def _close_flow(world: World, flow: int | None) -> None:
     if flow is not None:
         world.flows.close(flow)
-
-
-def _reroute(world: World, procedure: Start | Save) -> None:
-    flow = transfers.reroute_state_flow(world, procedure, procedure.flow)
-    if flow != procedure.flow:
-        keep(world, replace(procedure, flow=flow))
 
 
 def _fail_without_storage(world: World, procedure: Procedure, cause: str, doing: str) -> None:

@@ -116,9 +116,7 @@ class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snap
         _abort_snapshot(world, self, TaskState.FAILED, f"failed because {cause}")
 
     def storage_changed(self, world: World) -> None:
-        flow = transfers.reroute_state_flow(world, self, self.flow)
-        if flow != self.flow:
-            keep(world, replace(self, flow=flow))
+        transfers.reroute_transfer(world, self, self.flow)
 
 
 def _abort_snapshot(world: World, procedure: TakeSnapshotProcedure, state: TaskState, how: str) -> None:
@@ -430,9 +428,7 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
         _end_merge(world, self, TaskState.FAILED, f"was interrupted because {cause}")
 
     def storage_changed(self, world: World) -> None:
-        flow = transfers.reroute_state_flow(world, self, self.flow, self.offload)
-        if flow != self.flow:
-            keep(world, replace(self, flow=flow))
+        transfers.reroute_transfer(world, self, self.flow, self.offload)
 
 
 def interrupt_merge(world: World, request: Request) -> None:
