@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cli.terminal import BadInputError, print_error
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.files.atomic_write import atomic_write, write_files_atomically
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.comparing.summary import findings_of
@@ -47,6 +47,15 @@ def write_outputs(files: dict[Path, bytes]) -> None:
         write_files_atomically(files)
     except OSError as error:
         path = error.filename2 or error.filename
+        raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
+
+
+def write_report(path: Path, pieces: Iterable[str]) -> None:
+    """Write a text piece by piece. If that fails, nothing is left. Raises BadInputError."""
+    try:
+        with atomic_write(path) as temporary, temporary.open("w", encoding="utf-8") as file:
+            file.writelines(pieces)
+    except OSError as error:
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
 
 

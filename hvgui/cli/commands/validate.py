@@ -11,7 +11,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.caveat import caveat_lines
-from hvgui.cli.files import check_output
+from hvgui.cli.files import check_output, write_report
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -29,7 +29,6 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import ValidationReport, Verdict
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.validation_report import validation_html_pieces
 from hvgui.lab.batch.cluster_source import load_cluster
@@ -102,7 +101,7 @@ def run_validate(options: argparse.Namespace) -> int:
         report = validate(source.cluster, plan, _TerminalProgress(bar, len(tests)), world=source.world)
     caveat = lab_caveat(source.cluster)
     if options.html is not None:
-        _write_report(report, options, caveat)
+        write_report(options.html, validation_html_pieces(report, caveat))
     if options.json:
         print_json(
             {
@@ -142,16 +141,6 @@ def _offline_luns(cluster: Cluster, names: list[str]) -> frozenset[LunId]:
             raise BadInputError(f"the disk '{name[:60]}' to take offline wasn't found; available: {available}.")
         luns.update(matching)
     return frozenset(luns)
-
-
-def _write_report(report: ValidationReport, options: argparse.Namespace, caveat: str) -> None:
-    if options.html is None:
-        return
-    try:
-        with atomic_write(options.html) as temporary, temporary.open("w", encoding="utf-8") as file:
-            file.writelines(validation_html_pieces(report, caveat))
-    except OSError as error:
-        raise BadInputError(f"Can't write {options.html}: {(error.strerror or str(error)).lower()}.") from None
 
 
 def _text_lines(report: ValidationReport) -> Iterator[str]:

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from hvgui.cli.caveat import caveat_lines, stand_in_lines
-from hvgui.cli.files import check_output
+from hvgui.cli.files import check_output, write_report
 from hvgui.cli.terminal import (
     EXIT_CODES,
     FAILURE,
@@ -28,7 +28,6 @@ from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfRepor
 from hvgui.cluster.rules.storage.pool_health import pool_volume_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.exchange.files.atomic_write import atomic_write
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.what_if_report import case_title, fate_sentences, pool_sentences, what_if_html
 from hvgui.lab.health.lab_caveat import lab_caveat
@@ -118,7 +117,7 @@ def run_what_if(options: argparse.Namespace) -> int:
     cluster = lab.world.cluster
     caveat = lab_caveat(cluster)
     if options.html is not None:
-        _write_report(report, cluster, options.html, caveat)
+        write_report(options.html, what_if_html(report, cluster, caveat))
     if options.json:
         print_json(_json_value(report, cluster) | {"caveat": caveat})
     else:
@@ -145,14 +144,6 @@ def _analyze(options: argparse.Namespace, lab: Lab) -> WhatIfReport:
             scheduler=options.scheduler,
             watch=watch,
         )
-
-
-def _write_report(report: WhatIfReport, cluster: Cluster, path: Path, caveat: str) -> None:
-    try:
-        with atomic_write(path) as temporary, temporary.open("w", encoding="utf-8") as file:
-            file.writelines(what_if_html(report, cluster, caveat))
-    except OSError as error:
-        raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
 
 
 def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:

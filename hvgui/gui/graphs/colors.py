@@ -80,20 +80,21 @@ def stack_color(role: ColorRole, place: int, hue: int | None = None) -> QColor:
     Without one of the `HUES`, the main area is strong, and the others have alternating pale shades.
     """
     if hue is not None:
-        return _on_ground(QColor(HUES[hue][colors().is_dark]), 0.5)
+        return pale(QColor(HUES[hue][colors().is_dark]), 0.5)
     if role is ColorRole.MAIN:
         return line_color(role)
     color = line_color(role if role is ColorRole.LIMIT else ColorRole.MAIN)
     share = 0.22 if role is ColorRole.LIMIT else _STACK_SHADES[place % len(_STACK_SHADES)]
-    return _on_ground(color, share)
+    return pale(color, share)
 
 
 def tint_color(role: ColorRole) -> QColor:
     """Return the opaque color of an area in a stack that has a line of the same color."""
-    return _on_ground(line_color(role), 0.16)
+    return pale(line_color(role), 0.16)
 
 
-def _on_ground(color: QColor, share: float) -> QColor:
+def pale(color: QColor, share: float) -> QColor:
+    """Return the background with a share of a color mixed into it."""
     ground = QColor(colors().base)
     return QColor.fromRgbF(
         ground.redF() + share * (color.redF() - ground.redF()),

@@ -129,6 +129,13 @@ def path_end_ns(connection: sqlite3.Connection, line: Line) -> int:
     return max(line[0].until_ns, int(row[0]) if row[0] is not None else 0)
 
 
+def moment_at(connection: sqlite3.Connection, branch: int, time_ns: int) -> PathMoment:
+    """Return the moment of a branch's history that is nearest to a time."""
+    line = branch_path(connection, branch)
+    time_ns = max(line[-1].start_ns, min(time_ns, path_end_ns(connection, line)))
+    return PathMoment(branch, last_command_at(connection, line, time_ns), time_ns)
+
+
 def before_command(connection: sqlite3.Connection, line: Line, number: int) -> PathMoment:
     """Return the moment just before a request. Raises LabError if it isn't on the line."""
     for segment in line:

@@ -9,10 +9,9 @@ forecasts' code are imported on first use, so that a lab opens without them.
 from __future__ import annotations
 
 import contextlib
-import logging
 import threading
 from collections.abc import Callable
-from concurrent.futures import Executor, Future, InvalidStateError
+from concurrent.futures import Executor, Future
 from functools import partial
 from importlib import import_module
 from pathlib import Path
@@ -20,7 +19,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from hvgui.engine.saving.saved_world import EncodedVms
 from hvgui.lab.file.reading import RestorePoint
-from hvgui.lab.messages.errors import CLOSED, LabError
+from hvgui.lab.messages.errors import CLOSED, LabError, fail_future
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.workers.progress import RemoteCalculation
 
@@ -41,8 +40,6 @@ _T = TypeVar("_T")
 _Data = TypeVar("_Data")
 Work = Callable[[bytes, Callable[[float], None]], _T]
 """A question about a world, which it gets as a saved state."""
-
-_log = logging.getLogger(__name__)
 
 
 class _QueuedForecast:
@@ -144,7 +141,7 @@ class ForecastPool:
     def _enqueue(self, state: Future[bytes], request: Asked, answer: Future[Forecast]) -> None:
         error = LabError(CLOSED) if state.cancelled() else state.exception()
         if error is not None:
-            _fail(answer, error)
+            fail_future(answer, error)
             return
         with self._lock:
             replaced = self._waiting
@@ -172,7 +169,7 @@ class ForecastPool:
             work = self._workers.submit(forecast_of, queued.data, queued.request, between_steps)
         except (OSError, RuntimeError) as error:
             self._mark_idle(queued)
-            _fail(queued.answer, LabError(f"Can't calculate a forecast: {error}."))
+            fail_future(queued.answer, LabError(f"Can't calculate a forecast: {error}."))
             return
         work.add_done_callback(lambda done: self._finish(done, queued))
 
@@ -180,7 +177,7 @@ class ForecastPool:
         error = LabError(CLOSED) if work.cancelled() else work.exception()
         self._mark_idle(queued)
         if error is not None:
-            _fail(queued.answer, error)
+            fail_future(queued.answer, error)
         else:
             queued.answer.set_result(work.result())
         self._start_next()
@@ -200,10 +197,3 @@ def _import_forecast_modules() -> None:
     """Import what a forecast and the first answer of a plan need."""
     for module in ("forecasts.forecast", "forecasts.balancing", "maintenance.background"):
         import_module(f"hvgui.lab.{module}")
-
-
-def _fail(answer: Future[Forecast], error: BaseException) -> None:
-    try:
-        answer.set_exception(error)
-    except InvalidStateError:
-        _log.debug("this forecast is no longer wanted")

@@ -116,7 +116,7 @@ def resolve_future(answer: Future[_T], value: _T) -> None:
         _log.debug("an answer came too late")
 
 
-def fail_future(answer: Future[_T], error: Exception) -> None:
+def fail_future(answer: Future[_T], error: BaseException) -> None:
     """Set the error, unless the future was canceled."""
     try:
         answer.set_exception(error)

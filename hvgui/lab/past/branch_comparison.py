@@ -121,9 +121,7 @@ def comparison_moment(lab: LabFile, branch: int, time_ns: int | None) -> PathMom
     check_branch(lab, branch)
     if time_ns is None:
         return branches.present_of(lab.connection, branch)
-    line = branches.branch_path(lab.connection, branch)
-    time_ns = max(line[-1].start_ns, min(time_ns, branches.path_end_ns(lab.connection, line)))
-    return PathMoment(branch, branches.last_command_at(lab.connection, line, time_ns), time_ns)
+    return branches.moment_at(lab.connection, branch, time_ns)
 
 
 def begin_comparison(lab: LabFile, first: PathMoment, second: PathMoment) -> BranchComparison:

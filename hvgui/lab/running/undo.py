@@ -521,9 +521,7 @@ class UndoHistory:
         present_ns = self._present.now_ns
         if branch == lab.branch and not lab.undone and time_ns >= present_ns:
             return None
-        line = branches.branch_path(lab.connection, branch)
-        time_ns = max(line[-1].start_ns, min(time_ns, branches.path_end_ns(lab.connection, line)))
-        return PathMoment(branch, branches.last_command_at(lab.connection, line, time_ns), time_ns)
+        return branches.moment_at(lab.connection, branch, time_ns)
 
     def _moment_after(self, lab: LabFile, command: int, branch: int) -> PathMoment | None:
         """Return the position just after a command of a branch, or None for the present. Raises LabError."""

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve
+from hvgui.cluster.records.vm_settings import Clients, Load
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.harm import Harm, HarmKind
@@ -245,16 +245,11 @@ def _is_starved(vm: VirtualMachine, wanted: float, delivered: float) -> bool:
 def _scaled(load: Load, factor: float) -> Load:
     return replace(
         load,
-        cpu=_scaled_curve(load.cpu, factor),
-        memory=_scaled_curve(load.memory, factor),
-        disk_iops=_scaled_curve(load.disk_iops, factor),
-        network_bytes_per_second=_scaled_curve(load.network_bytes_per_second, factor),
+        cpu=load.cpu.times(factor),
+        memory=load.memory.times(factor),
+        disk_iops=load.disk_iops.times(factor),
+        network_bytes_per_second=load.network_bytes_per_second.times(factor),
     )
-
-
-def _scaled_curve(curve: LoadCurve, factor: float) -> LoadCurve:
-    recorded = tuple(value * factor for value in curve.recorded)
-    return replace(curve, level=curve.level * factor, swing=curve.swing * factor, recorded=recorded)
 
 
 def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft | None:

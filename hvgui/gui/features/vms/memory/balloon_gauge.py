@@ -13,7 +13,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, box, write
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.colors import ColorRole, line_color
+from hvgui.gui.graphs.colors import ColorRole, line_color, pale
 from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -115,8 +115,8 @@ class BalloonGauge(PaintedChart):
         painter.fillPath(outline, QColor(scheme.window))
         painter.setClipPath(outline)
         painter.fillRect(used, line_color(ColorRole.MAIN))
-        painter.fillRect(spare, _pale(line_color(ColorRole.MAIN), 0.3))
-        painter.fillRect(missing, _pale(QColor(scheme.of(SHORTAGE_RATING)), 0.16))
+        painter.fillRect(spare, pale(line_color(ColorRole.MAIN), 0.3))
+        painter.fillRect(missing, pale(QColor(scheme.of(SHORTAGE_RATING)), 0.16))
         painter.setClipping(False)
         painter.strokePath(outline, line_pen(scheme.border))
         self._label(painter, used, tr("In use"), scheme.on_accent)
@@ -130,19 +130,10 @@ class BalloonGauge(PaintedChart):
         area.setTop(min(area.top(), area.bottom() - _MIN_BALLOON_HEIGHT))
         body = area.adjusted(2.0, 1.0, -2.0, -1.0)
         radius = min(body.width(), body.height()) / 2
-        box(painter, body, radius, _pale(color, 0.13), color, 1.3)
+        box(painter, body, radius, pale(color, 0.13), color, 1.3)
         self._label(painter, body, tr("Balloon"), color)
 
     def _label(self, painter: QPainter, area: QRectF, name: str, color: Color) -> None:
         """Name a part if there is room. The sizes are in the graph's legend and in the tooltip."""
         if area.height() + 1 >= self.fontMetrics().height():
             write(painter, area, name, self.inks.bold, color, CENTER)
-
-
-def _pale(color: QColor, share: float) -> QColor:
-    """Return a color mixed into the background."""
-    ground = QColor(colors().base)
-    red = ground.redF() + share * (color.redF() - ground.redF())
-    green = ground.greenF() + share * (color.greenF() - ground.greenF())
-    blue = ground.blueF() + share * (color.blueF() - ground.blueF())
-    return QColor.fromRgbF(red, green, blue)
