@@ -26,7 +26,7 @@ from hvgui.gui.model.labels.nodes import grouped_nodes, node_vms_text
 from hvgui.gui.model.looks.any_object import look_of, vm_looks_on
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import push_button, vbox, with_name
+from hvgui.gui.widgets.controls import switch_button, vbox, with_name
 
 _STAYS, _MOVES = 0, RAMP_SHADES - 2
 _MAX_LINES = 12
@@ -237,9 +237,7 @@ class BeforeAfter(QWidget):
         return QSize(0, max(12 * self.cards.inks.line, _MIN_HEIGHT))
 
     def _side_button(self, label: str, name: str) -> QPushButton:
-        button = push_button(label, name, parent=self)
-        button.setCheckable(True)
-        button.setProperty("role", "side")
+        button = switch_button(label, name, parent=self)
         self._sides.addButton(button)
         return button
 

@@ -38,8 +38,6 @@ class PlayedVideo:
 
     played_seconds: float
     buffer_seconds: float
-    stalls: int = 0
-    stall_seconds: float = 0.0
 
     @property
     def is_stalled(self) -> bool:
@@ -52,10 +50,10 @@ def played_video(bridge: Bridge, vm: VmId) -> PlayedVideo | None:
     track = history_of(bridge).streams.track(vm)
     if track is None:
         return None
-    stalls, length = track.totals()
+    _, stalled_seconds = track.totals()
     measured_seconds, buffer_seconds = (float(column[-1]) for column in track.buffer())
     now_seconds = min(in_seconds(bridge.time_ns), measured_seconds + buffer_seconds)
-    return PlayedVideo(max(0.0, now_seconds - length), buffer_seconds, stalls, length)
+    return PlayedVideo(max(0.0, now_seconds - stalled_seconds), buffer_seconds)
 
 
 def paint_landscape(painter: QPainter, video: PlayedVideo) -> None:

@@ -26,7 +26,7 @@ from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.moves.remaining import remaining_memory
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, push_button, vbox
+from hvgui.gui.widgets.controls import hbox, switch_button, vbox
 
 if TYPE_CHECKING:
     from hvgui.cluster.values.ids import NodeId
@@ -72,9 +72,7 @@ class MovesView(QWidget):
         self.setLayout(self._column)
 
     def _switch_button(self, name: str) -> QPushButton:
-        button = push_button("", name, parent=self._switch)
-        button.setProperty("role", "side")
-        button.setCheckable(True)
+        button = switch_button("", name, parent=self._switch)
         button.setAutoExclusive(True)
         return button
 

@@ -162,6 +162,16 @@ def link_button(text: str, name: str, run: Callable[[], object]) -> QPushButton:
     return button
 
 
+def switch_button(
+    text: str, name: str, run: Callable[[], object] | None = None, parent: QWidget | None = None
+) -> QPushButton:
+    """Return a low button that stays pressed, for switching between views."""
+    button = push_button(text, name, run, parent)
+    button.setProperty("role", "side")
+    button.setCheckable(True)
+    return button
+
+
 def enable_unless(widget: QWidget | QAction, reason: str, tip: str = "") -> None:
     """Disable a widget with the reason as its tooltip. Without a reason, enable it and show `tip`."""
     widget.setEnabled(not reason)

@@ -332,7 +332,7 @@ def test_start_order_is_changed_while_the_vm_is_off(qtbot: QtBot, furnished: Fur
     window, vms = _settings(app, 0), cluster_of(app).vms
     assert window.rows.line("start") == "DVD drive, then hard disk"
     page = _page(window, "start")
-    press(qtbot, page, "start later")
+    press(qtbot, page, "start devices down")
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VM].start_order[:2] == (StartDevice.HARD_DISK, StartDevice.DVD))
 

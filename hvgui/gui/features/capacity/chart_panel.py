@@ -20,7 +20,7 @@ from hvgui.gui.graphs.legend import Legend
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, link_button, push_button, vbox, with_name
+from hvgui.gui.widgets.controls import hbox, link_button, switch_button, vbox, with_name
 from hvgui.requests.capacity_options import CapacityOption
 
 _TITLES = {"memory": "Memory", "cpu": "CPU", "storage": "Storage", "details": "Details"}
@@ -88,9 +88,7 @@ class ChartPanel(Panel):
         self.add_readings.hide()
 
     def _add_button(self, key: str) -> QPushButton:
-        button = push_button(tr(_TITLES[key]), f"show {key}", parent=self)
-        button.setCheckable(True)
-        button.setProperty("role", "side")
+        button = switch_button(tr(_TITLES[key]), f"show {key}", parent=self)
         keep_space(button)
         self._group.addButton(button, list(_TITLES).index(key))
         return button

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from PySide6.QtCore import QSize, Qt, Signal
-from PySide6.QtWidgets import QListWidgetItem, QWidget
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtWidgets import QListWidgetItem
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import OptionalSetting, Topic
@@ -14,9 +14,9 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.settings.setting import Setting
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox
+from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox
 from hvgui.gui.widgets.forms.fields import Field, text
-from hvgui.gui.widgets.forms.lists import text_listing
+from hvgui.gui.widgets.forms.lists import MovableRows
 from hvgui.requests.vms.settings import LONGEST_PATH, SetDvdDrive, SetStartOrder, home_of
 
 _DEVICES = {
@@ -31,23 +31,14 @@ _HEIGHT = 116
 _PATH_WIDTH = 320
 
 
-class DeviceOrder(QWidget):
-    """A list whose rows can be moved with buttons, or with Alt+Up and Alt+Down."""
-
-    changed = Signal()
+class DeviceOrder(MovableRows):
+    """The devices that a VM can start from, in the order in which it tries them."""
 
     def __init__(self) -> None:
-        super().__init__()
-        self.list = text_listing("start devices", tr("Boot order"))
+        super().__init__("start devices", tr("Boot order"))
         self.list.setFixedHeight(_HEIGHT)
-        self.up = push_button(tr("Up"), "start earlier", lambda: self._move(-1))
-        self.down = push_button(tr("Down"), "start later", lambda: self._move(+1))
-        for button, keys in ((self.up, "Alt+Up"), (self.down, "Alt+Down")):
-            button.setShortcut(keys)
-            button.setToolTip(f"{button.text()} ({keys})")
         self.setLayout(hbox((self.list, 1), vbox(self.up, self.down, spring(), margins=0), margins=0))
         self.setFocusProxy(self.list)
-        self.list.currentRowChanged.connect(self._update_buttons)
 
     @property
     def order(self) -> tuple[StartDevice, ...]:
@@ -62,16 +53,6 @@ class DeviceOrder(QWidget):
             item.setData(_DEVICE_ROLE, device.value)
             item.setSizeHint(QSize(0, self.fontMetrics().height() + 10))
         self.list.setCurrentRow(0)
-
-    def _update_buttons(self, row: int) -> None:
-        self.up.setEnabled(row > 0)
-        self.down.setEnabled(0 <= row < self.list.count() - 1)
-
-    def _move(self, step: int) -> None:
-        row = self.list.currentRow()
-        self.list.insertItem(row + step, self.list.takeItem(row))
-        self.list.setCurrentRow(row + step)
-        self.changed.emit()
 
 
 class BootOrderPage(VmPage):

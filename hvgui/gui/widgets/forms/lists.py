@@ -273,10 +273,36 @@ def network_check_list(
     return Field(name, "", check_list, (chosen, check_list.show_ticks), (check_list.changed,))
 
 
-class CheckList(QWidget):
-    """A list with check boxes. If `ordered`, rows can be moved with buttons, or with Alt+Up and Alt+Down."""
+class MovableRows(QWidget):
+    """A list whose rows can be moved with buttons, or with Alt+Up and Alt+Down. Subclasses fill it and lay it out."""
 
     changed = Signal()
+
+    def __init__(self, name: str, accessible_name: str, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.list = text_listing(name, accessible_name, self)
+        self.up = push_button(tr("Up"), f"{name} up", partial(self._move, -1), self)
+        self.down = push_button(tr("Down"), f"{name} down", partial(self._move, +1), self)
+        for button, keys in ((self.up, "Alt+Up"), (self.down, "Alt+Down")):
+            button.setShortcut(keys)
+            button.setToolTip(f"{button.text()} ({keys})")
+        self.list.currentRowChanged.connect(self._update_buttons)
+        self._update_buttons(self.list.currentRow())
+
+    def _update_buttons(self, row: int) -> None:
+        self.up.setEnabled(row > 0)
+        self.down.setEnabled(0 <= row < self.list.count() - 1)
+
+    def _move(self, step: int) -> None:
+        row = self.list.currentRow()
+        item = self.list.takeItem(row)
+        self.list.insertItem(row + step, item)
+        self.list.setCurrentRow(row + step)
+        self.changed.emit()
+
+
+class CheckList(MovableRows):
+    """A list with check boxes. Its rows can only be moved if it's `ordered`."""
 
     def __init__(
         self,
@@ -287,23 +313,16 @@ class CheckList(QWidget):
         *,
         ordered: bool,
     ) -> None:
-        super().__init__(parent)
-        self.list = text_listing(name, "", self)
+        super().__init__(name, "", parent)
         self.list.setMinimumHeight(_FEW_ROWS)
         self.show_rows(rows, ticked)
         row = hbox((self.list, 1), margins=0)
         self.setLayout(row)
-        self.up = push_button(tr("Up"), f"{name} up", partial(self._move, -1), self)
-        self.down = push_button(tr("Down"), f"{name} down", partial(self._move, +1), self)
-        for button, keys in ((self.up, "Alt+Up"), (self.down, "Alt+Down")):
-            button.setShortcut(keys)
-            button.setToolTip(f"{button.text()} ({keys})")
-            if not ordered:
-                button.hide()
         if ordered:
             add_layout(row, vbox(self.up, self.down, spring(0)))
-        self.list.currentRowChanged.connect(self._update_buttons)
-        self._update_buttons(self.list.currentRow())
+        else:
+            self.up.hide()
+            self.down.hide()
         self.list.itemChanged.connect(self.changed)
 
     def show_rows(self, rows: Iterable[tuple[int, QIcon, str]], ticked: tuple[int, ...]) -> None:
@@ -327,17 +346,6 @@ class CheckList(QWidget):
         for row in range(self.list.count()):
             item = self.list.item(row)
             item.setCheckState(_CHECKED if item.data(_KEY) in keys else _UNCHECKED)
-
-    def _update_buttons(self, row: int) -> None:
-        self.up.setEnabled(row > 0)
-        self.down.setEnabled(0 <= row < self.list.count() - 1)
-
-    def _move(self, step: int) -> None:
-        row = self.list.currentRow()
-        item = self.list.takeItem(row)
-        self.list.insertItem(row + step, item)
-        self.list.setCurrentRow(row + step)
-        self.changed.emit()
 
 
 class OwnerList(CheckList):

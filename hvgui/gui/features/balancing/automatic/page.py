@@ -27,7 +27,15 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, enable_unless, hbox, push_button, spring, vbox
+from hvgui.gui.widgets.controls import (
+    ScrollArea,
+    WrappedLabel,
+    enable_unless,
+    hbox,
+    spring,
+    switch_button,
+    vbox,
+)
 
 _REFRESH_MS = 200
 _VMS_PER_MS = 8
@@ -77,9 +85,7 @@ class AutomaticBalancingPage(PageGround):
 
     def _resource_button(self, resource: WatchedResource, parent: QWidget) -> QPushButton:
         title = "CPU" if resource is WatchedResource.PROCESSORS else RESOURCES[resource]
-        button = push_button(tr(title), f"load of {resource.value}", partial(self._choose, resource), parent)
-        button.setProperty("role", "side")
-        button.setCheckable(True)
+        button = switch_button(tr(title), f"load of {resource.value}", partial(self._choose, resource), parent)
         if not measure_text(self._context.cluster, resource, is_followed=self._context.is_following):
             enable_unless(button, tr("This share isn't measured on a followed cluster."))
         return button

@@ -41,7 +41,7 @@ from hvgui.gui.graphs.plot import Line, ShadedBand
 from hvgui.gui.graphs.route_picture import RoutePicture
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, push_button
+from hvgui.gui.widgets.controls import hbox, switch_button
 from hvgui.gui.widgets.step_list import ListedStep
 
 if TYPE_CHECKING:
@@ -104,9 +104,7 @@ class MigrationGraphs(QWidget):
         self.buttons[self.memory].setChecked(True)
 
     def _switch_button(self, chart: LiveChart, name: str) -> QPushButton:
-        button = push_button(chart.accessibleName(), name, parent=self._switch)
-        button.setProperty("role", "side")
-        button.setCheckable(True)
+        button = switch_button(chart.accessibleName(), name, parent=self._switch)
         button.setAutoExclusive(True)
         button.toggled.connect(self._arrange)
         return button
