@@ -10,7 +10,7 @@ from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
 from functools import wraps
 from itertools import count, filterfalse
 from operator import attrgetter
-from typing import Any, TypeVar, TypeVarTuple
+from typing import Any, NamedTuple, TypeVar, TypeVarTuple
 
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse, Tips
@@ -93,6 +93,7 @@ _LIVE_MIGRATION = TaskKind.LIVE_MIGRATION
 _RUNNING = TaskState.RUNNING
 _WAITING_FOR_MEMORY = Phase.WAITING_FOR_MEMORY
 _ACCESS_TO_VOLUME = attrgetter("lun", "coordinator", "state", "moving_to", "share")
+_CLAIM = attrgetter("owner", "state", "vcpus", "scheduling")
 _FIRST_REVISIONS = count(step=2**40)
 """Each cluster counts in a range of its own, so that a cache also notices when the whole cluster is replaced."""
 _StoragePlaceKey = tuple[bool, int]
@@ -102,6 +103,16 @@ _Arguments = TypeVarTuple("_Arguments")
 _Result = TypeVar("_Result")
 
 
+class Occupancy(NamedTuple):
+    """What some VMs take of a node's limits."""
+
+    vm_count: int = 0
+    vcpus: int = 0
+
+
+_VACANT = Occupancy()
+
+
 class Cluster:
     """The records of a cluster by ID. Only its own methods change it, because they keep sums and indexes up to date."""
 
@@ -109,6 +120,7 @@ class Cluster:
         *ClusterRecord.__struct_fields__,
         "_assigned_on",
         "_changed",
+        "_claimed_on",
         "_copies",
         "_crowd_on",
         "_enabled_now",
@@ -117,14 +129,18 @@ class Cluster:
         "_live_migrations_on",
         "_macs",
         "_macs_are_shared",
+        "_occupied_on",
         "_on_storage",
         "_removed_disks",
         "_removed_nodes",
         "_removed_vms",
         "_removed_volumes",
         "_reserved_on",
+        "_reserved_percent_on",
+        "_tasks_of",
         "_tasks_on",
         "_vcpus_on",
+        "_vms_by_class",
         "_vms_by_host_name",
         "_vms_on",
         "_waiting_for_memory",
@@ -200,6 +216,12 @@ class Cluster:
         self._holding_on: dict[NodeId, int] = {}
         """How many VMs hold memory on each node."""
         self._vcpus_on: dict[NodeId, int] = {}
+        self._occupied_on: dict[NodeId, Occupancy] = {}
+        self._claimed_on: dict[NodeId, Occupancy] = {}
+        self._reserved_percent_on: dict[NodeId, int] = {}
+        self._vms_by_class: dict[str, frozenset[VmId]] = {}
+        self._tasks_of: dict[VmId, list[Task]] = {}
+        """Only their targets and reservations are up to date. Copies share the lists, so these are never modified."""
         self._tasks_on: dict[NodeId, dict[TaskId, None]] = {}
         self._crowd_on: dict[NodeId, int] = {}
         self._live_migrations_on: dict[NodeId, int] = {}
@@ -336,6 +358,8 @@ class Cluster:
         self.load_changes += 1
         self.doubt_changes += 1
         self._count_vm(record, -1)
+        self._count_claims(record, -1)
+        self._count_classes(record, -1)
         self._on_storage.count_vm(record, None)
         self._copies.count(record, None)
         self._count_macs(record, -1)
@@ -449,6 +473,12 @@ class Cluster:
         if before is None or before.adapters is not vm.adapters:
             self._count_macs(before, -1)
             self._count_macs(vm, +1)
+        if before is None or before.anti_affinity != vm.anti_affinity:
+            self._count_classes(before, -1)
+            self._count_classes(vm, +1)
+        if before is None or _CLAIM(before) != _CLAIM(vm):
+            self._count_claims(before, -1)
+            self._count_claims(vm, +1)
         if before is not None:
             if before.owner == vm.owner and before.assigned_bytes == vm.assigned_bytes and before.vcpus == vm.vcpus:
                 self.vms[vm.id] = vm
@@ -482,6 +512,24 @@ class Cluster:
         if vm.assigned_bytes:
             self._holding_on[node] = self._holding_on.get(node, 0) + sign
 
+    def _count_claims(self, vm: VirtualMachine | None, sign: int) -> None:
+        if vm is None:
+            return
+        if vm.state.holds_memory:
+            _occupy(self._occupied_on, vm.owner, vm, sign)
+        nodes = self.nodes_claimed_by(vm)
+        for node in nodes:
+            _occupy(self._claimed_on, node, vm, sign)
+        if percent := sign * vm.vcpus * vm.scheduling.reserve_percent:
+            for node in set(nodes):
+                self._reserved_percent_on[node] = self.reserved_percent_on(node) + percent
+
+    def _count_classes(self, vm: VirtualMachine | None, sign: int) -> None:
+        if vm is not None:
+            for name in vm.anti_affinity:
+                members = self.vms_of_class(name)
+                self._vms_by_class[name] = members | {vm.id} if sign > 0 else members - {vm.id}
+
     def _put_task(self, task: Task) -> None:
         before = self.tasks.get(task.id)
         self.tasks[task.id] = task
@@ -501,6 +549,8 @@ class Cluster:
             if before.reserved_bytes != task.reserved_bytes:
                 self.memory_changes += 1
                 self._reserved_on[task.target] += task.reserved_bytes - before.reserved_bytes
+                self._count_task_of_vm(before, -1)
+                self._count_task_of_vm(task, +1)
 
     def _count_task(self, task: Task, sign: int) -> None:
         """Add a task to the sums of its nodes (`sign` is +1), or take it out of them (-1)."""
@@ -509,12 +559,23 @@ class Cluster:
         if task.source != task.target:
             self._crowd_on[task.target] = self._crowd_on.get(task.target, 0) + sign
         self._count_live_migration(task, sign)
+        self._count_task_of_vm(task, sign)
         if sign > 0:
             self._tasks_on.setdefault(task.source, {})[task.id] = None
             self._tasks_on.setdefault(task.target, {})[task.id] = None
         else:
             self._tasks_on[task.source].pop(task.id, None)
             self._tasks_on[task.target].pop(task.id, None)
+
+    def _count_task_of_vm(self, task: Task, sign: int) -> None:
+        claimant = self.vms.get(task.vm) if task.reserved_bytes else None
+        self._count_claims(claimant, -1)
+        tasks = [other for other in self._tasks_of.pop(task.vm, ()) if other.id != task.id]
+        if sign > 0:
+            tasks.append(task)
+        if tasks:
+            self._tasks_of[task.vm] = tasks
+        self._count_claims(claimant, +1)
 
     def _count_live_migration(self, task: Task, sign: int) -> None:
         if task.kind is _LIVE_MIGRATION and task.state is _RUNNING:
@@ -631,6 +692,33 @@ class Cluster:
         """Return the number of virtual processors of all VMs that a node owns, in any state."""
         return self._vcpus_on.get(node, 0)
 
+    def occupied_on(self, node: NodeId) -> Occupancy:
+        """Return the sums of the VMs whose state holds memory on a node."""
+        return self._occupied_on.get(node, _VACANT)
+
+    def claimed_on(self, node: NodeId) -> Occupancy:
+        """Return `occupied_on` together with the VMs for which a task has reserved memory there."""
+        return self._claimed_on.get(node, _VACANT)
+
+    def reserved_percent_on(self, node: NodeId) -> int:
+        """Return what the VMs of `claimed_on` reserve, each once, in percent of one logical processor."""
+        return self._reserved_percent_on.get(node, 0)
+
+    def nodes_claimed_by(self, vm: VirtualMachine) -> list[NodeId]:
+        """Return the nodes in whose `claimed_on` a VM counts, once for each time."""
+        nodes = [task.target for task in self._tasks_of.get(vm.id, ()) if task.reserved_bytes]
+        if vm.state.holds_memory:
+            nodes.append(vm.owner)
+        return nodes
+
+    def is_on_or_bound_for(self, vm: VmId, node: NodeId) -> bool:
+        """Return whether a node owns a VM, or is the target of one of its tasks."""
+        return self.vms[vm].owner == node or any(task.target == node for task in self._tasks_of.get(vm, ()))
+
+    def vms_of_class(self, name: str) -> frozenset[VmId]:
+        """Return the VMs that have an anti-affinity class."""
+        return self._vms_by_class.get(name, frozenset())
+
     def assigned_bytes_on(self, node: NodeId) -> int:
         """Return the memory that the VMs of a node use."""
         return self._assigned_on.get(node, 0)
@@ -660,6 +748,11 @@ class Cluster:
     def has_snapshots(self) -> bool:
         """Return whether any VM has snapshots, including deleted ones whose files are still needed."""
         return bool(self._on_storage.with_snapshots)
+
+    @property
+    def has_deleted_snapshots(self) -> bool:
+        """Return whether the files of any deleted snapshot are still to be merged."""
+        return bool(self._on_storage.deleted_snapshots)
 
     @property
     def calendar(self) -> Calendar:
@@ -701,6 +794,11 @@ class Cluster:
         if memory_bytes:
             return disk_bytes + min(memory_bytes, max(0, self.luns[lun].size_bytes - disk_bytes))
         return disk_bytes
+
+
+def _occupy(sums: dict[NodeId, Occupancy], node: NodeId, vm: VirtualMachine, sign: int) -> None:
+    vm_count, vcpus = sums.get(node, _VACANT)
+    sums[node] = Occupancy(vm_count + sign, vcpus + sign * vm.vcpus)
 
 
 def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
@@ -778,13 +876,14 @@ def _memory_of_nodes(cluster: Cluster) -> list[tuple[NodeId, int, int]]:
 class StorageIndex:
     """Which VMs have disks on each volume and LUN, and how much of each LUN is used. Each changed record updates it."""
 
-    __slots__ = ("_used", "_vms", "with_snapshots")
+    __slots__ = ("_used", "_vms", "deleted_snapshots", "with_snapshots")
 
     def __init__(self) -> None:
         self._vms: dict[_StoragePlaceKey, dict[VmId, None]] = {}
         self._used: dict[LunId, int] = {}
         self.with_snapshots = 0
         """How many VMs have snapshots."""
+        self.deleted_snapshots = 0
 
     def fork(self) -> StorageIndex:
         """Return an independent copy."""
@@ -792,6 +891,7 @@ class StorageIndex:
         copy._vms = {place: vms.copy() for place, vms in self._vms.items()}
         copy._used = self._used.copy()
         copy.with_snapshots = self.with_snapshots
+        copy.deleted_snapshots = self.deleted_snapshots
         return copy
 
     def count_vm(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
@@ -822,6 +922,7 @@ class StorageIndex:
             return
         self.with_snapshots += sign
         for snapshot in vm.snapshots:
+            self.deleted_snapshots += sign * snapshot.is_deleted
             self._count(snapshot.disks, sign)
             for disk in snapshot.disks[:1]:
                 if disk.lun is not None and disk.volume is None:

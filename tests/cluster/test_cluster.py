@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 import msgspec
 import pytest
 from hypothesis import given
@@ -9,6 +11,7 @@ from hypothesis import strategies as st
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import GIB
@@ -21,6 +24,9 @@ moves = st.lists(
         st.tuples(st.just("own"), st.integers(0, 4), st.integers(0, 2)),
         st.tuples(st.just("assign"), st.integers(0, 4), st.integers(0, 8)),
         st.tuples(st.just("task"), st.integers(0, 4), st.integers(0, 2)),
+        st.tuples(st.just("release"), st.integers(0, 4), st.just(0)),
+        st.tuples(st.just("stop"), st.integers(0, 4), st.integers(0, 1)),
+        st.tuples(st.just("configure"), st.integers(0, 4), st.integers(1, 3)),
         st.tuples(st.just("end"), st.integers(0, 4), st.just(0)),
         st.tuples(st.just("remove"), st.integers(0, 4), st.just(0)),
         st.tuples(st.just("drain"), st.just(0), st.just(0)),
@@ -50,6 +56,13 @@ def _act(cluster: Cluster, action: tuple[str, int, int]) -> None:
         cluster.put(msgspec.structs.replace(vm, owner=NodeId(value)))
     elif what == "assign" and vm is not None:
         cluster.put(msgspec.structs.replace(vm, assigned_bytes=value * GIB))
+    elif what == "stop" and vm is not None:
+        cluster.put(msgspec.structs.replace(vm, state=VmState.OFF if value else VmState.STARTING))
+    elif what == "configure" and vm is not None:
+        scheduling = Scheduling(reserve_percent=10 * value)
+        cluster.put(msgspec.structs.replace(vm, vcpus=value, scheduling=scheduling, anti_affinity=(str(value),)))
+    elif what == "release" and TaskId(number) in cluster.tasks:
+        cluster.put(msgspec.structs.replace(cluster.tasks[TaskId(number)], reserved_bytes=0))
     elif what == "task":
         cluster.put(_task(number, value))
     elif what == "end" and TaskId(number) in cluster.tasks:
@@ -72,6 +85,32 @@ def test_totals_match_the_records(actions: list[tuple[str, int, int]]) -> None:
         assert cluster.free_bytes_on(node) == 30 * GIB - assigned - reserved
         touching = {task.id for task in cluster.tasks.values() if node in (task.source, task.target)}
         assert {task.id for task in cluster.tasks_on(node)} == touching
+
+
+@pytest.mark.thorough
+@given(moves, moves)
+def test_claims_and_classes_match_the_records(
+    before: list[tuple[str, int, int]], in_fork: list[tuple[str, int, int]]
+) -> None:
+    origin = Cluster(small_record(VMS, nodes=3))
+    for action in before:
+        _act(origin, action)
+    fork = origin.fork()
+    for action in in_fork:
+        _act(fork, action)
+    for cluster, node in product((origin, fork), origin.nodes):
+        vms = cluster.vms
+        guests = [vm for vm in vms.values() if vm.owner == node and vm.state.holds_memory]
+        arriving = [task for task in cluster.tasks.values() if task.target == node and task.vm in vms]
+        claimants = guests + [vms[task.vm] for task in arriving if task.reserved_bytes]
+        assert cluster.occupied_on(node) == (len(guests), sum(vm.vcpus for vm in guests))
+        assert cluster.claimed_on(node) == (len(claimants), sum(vm.vcpus for vm in claimants))
+        reserves = {vm.id: vm.vcpus * vm.scheduling.reserve_percent for vm in claimants}
+        assert cluster.reserved_percent_on(node) == sum(reserves.values())
+        near = {*cluster.vms_on(node), *(task.vm for task in arriving)}
+        assert {vm for vm in vms if cluster.is_on_or_bound_for(vm, node)} == near
+        for name in "123":
+            assert cluster.vms_of_class(name) == {vm.id for vm in vms.values() if name in vm.anti_affinity}
 
 
 @pytest.mark.thorough

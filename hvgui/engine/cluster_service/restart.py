@@ -181,10 +181,9 @@ def _start_on_target(world: World, procedure: Failover) -> None:
 
 def start_queued(world: World, nodes: Iterable[NodeId]) -> None:
     """Start the next VMs that are queued on these nodes, as far as the nodes have a free slot for a start."""
-    if not world.boots_on:
-        return  # No start has ever been counted, so none is queued.
     for node in nodes:
-        if not register.has_boot_slot(world, node):
+        # None is queued where no start has ever been counted.
+        if node not in world.boots_on or not register.has_boot_slot(world, node):
             continue
         for task in world.cluster.task_ids_on(node):
             procedure = world.procedures.get(task)

@@ -306,17 +306,31 @@ def coordinator_problems(cluster: Cluster, volume: VolumeId, to: NodeId) -> tupl
 
 def class_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> VmId | None:
     """Return a running VM of the node that shares an anti-affinity class with this one, where classes are enforced."""
-    if not cluster.affinity.enforces_classes or not vm.anti_affinity:
+    if not cluster.affinity.enforces_classes:
         return None
-    vm_ids = (*cluster.vms_on(to), *(task.vm for task in cluster.tasks_on(to) if task.target == to))
-    others = (cluster.vms[other] for other in vm_ids if other != vm.id and other in cluster.vms)
-    for other in others:
-        is_active = other.state.holds_memory or other.task is not None
-        if not is_active or place_of_vm(cluster, other.id) != to:
-            continue
-        if not set(vm.anti_affinity).isdisjoint(other.anti_affinity):
-            return other.id
+    for other in kept_apart(cluster, vm, to):
+        record = cluster.vms[other]
+        is_active = record.state.holds_memory or record.task is not None
+        if is_active and place_of_vm(cluster, other) == to:
+            return other
     return None
+
+
+def classmates_on(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Iterator[VmId]:
+    """Yield the VMs on a node, or on their way there, that share an anti-affinity class with this one, in any order."""
+    for name in vm.anti_affinity:
+        for other in cluster.vms_of_class(name):
+            if other != vm.id and cluster.is_on_or_bound_for(other, node):
+                yield other
+
+
+def kept_apart(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[VmId, ...]:
+    """Return `classmates_on` in the order of their arrival."""
+    classmates = set(classmates_on(cluster, vm, node))
+    if len(classmates) <= 1:
+        return tuple(classmates)  # It takes all VMs of the node to find the order.
+    arriving = (task.vm for task in cluster.tasks_on(node) if task.target == node)
+    return tuple(other for other in dict.fromkeys((*cluster.vms_on(node), *arriving)) if other in classmates)
 
 
 # GPUs

@@ -48,6 +48,7 @@ from hvgui.requests.checks.host_needs import local_file_problems, need_problems
 from hvgui.requests.checks.host_rules import (
     device_problems,
     ignored_problems,
+    kept_apart,
     other_gpu_problems,
     release_problems,
     restarts_to_move,
@@ -66,8 +67,7 @@ from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.start_checks import (
     dvd_problems,
     joint_reserve_problems,
-    min_vcpus,
-    ratio_problems,
+    more_vcpus_problems,
     switch_problems,
     virtualisation_problems,
 )
@@ -181,21 +181,21 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
                 "Add it to the possible owners, or select another node.",
             )
         )
-    limit = cluster.profile.limits.running_vms_per_node
-    if cluster.vm_count_on(to) >= limit:
-        running = sum(cluster.vms[other].state.holds_memory for other in cluster.vms_on(to))
-        if running >= limit:
-            problems.append(
-                Problem(
-                    "too-many-vms",
-                    f"{node.name} already runs {running} virtual machines, the maximum on Windows Server "
-                    f"{cluster.profile.title}.",
-                    "Move a virtual machine to another node first.",
-                )
+    running = cluster.occupied_on(to).vm_count
+    if running >= cluster.profile.limits.running_vms_per_node:
+        problems.append(
+            Problem(
+                "too-many-vms",
+                f"{node.name} already runs {running} virtual machines, the maximum on Windows Server "
+                f"{cluster.profile.title}.",
+                "Move a virtual machine to another node first.",
             )
+        )
     if vm.scheduling.reserve_percent and to != vm.owner and _runs_after_move(vm):
         problems += joint_reserve_problems(cluster, (vm,), to)
-    return (*problems, *_vcpu_ratio_problems(cluster, vm, to))
+    if vm.state.holds_memory and to != vm.owner:
+        problems += more_vcpus_problems(cluster, node, (vm,))
+    return tuple(problems)
 
 
 def _runs_after_move(vm: VirtualMachine) -> bool:
@@ -210,17 +210,6 @@ def _unavailable_node_problem(node: Node) -> Problem:
         return Problem("node-down", f"{node.name} is {node.state_text}.", "Bring the node up first.")
     text = f"The Cluster service of {node.name} isn't responding."
     return Problem("service-hangs", text, "Wait until the node has restarted, or select another one.")
-
-
-def _vcpu_ratio_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Check that the node can run the VM's virtual processors in addition to its current ones."""
-    if not vm.state.holds_memory or to == vm.owner:
-        return ()
-    if cluster.vcpus_on(to) + vm.vcpus <= min_vcpus(cluster, cluster.nodes[to]):
-        return ()
-    guests = list(cluster.vms_owned_by(to))
-    running = [guest for guest in guests if guest.state.holds_memory]
-    return tuple(ratio_problems(cluster, cluster.nodes[to], [*running, vm]))
 
 
 def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -346,16 +335,6 @@ def _volume_problems(cluster: Cluster, volume: Volume, to: NodeId) -> tuple[Prob
         text = f"{node_name(cluster, to)} uses redirected access to {volume.name}, which is slower."
         return (warning("redirected", text, "Select a node with a direct path."),)
     return ()
-
-
-def kept_apart(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[VmId, ...]:
-    """Return the VMs on a node, or on their way there, that share an anti-affinity class with this one."""
-    if not vm.anti_affinity:
-        return ()
-    arriving = (task.vm for task in cluster.tasks_on(node) if task.target == node)
-    vm_ids = dict.fromkeys((*cluster.vms_on(node), *arriving))
-    others = (cluster.vms[other] for other in vm_ids if other != vm.id and other in cluster.vms)
-    return tuple(other.id for other in others if not set(vm.anti_affinity).isdisjoint(other.anti_affinity))
 
 
 def apart_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain
 
 import msgspec
 
@@ -186,13 +187,11 @@ def _memory_remedy(cluster: Cluster) -> str:
 
 
 def _limit_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
-    limits = cluster.profile.limits
     problems: list[Problem] = []
-    if len(cluster.vms_on(node.id)) >= limits.running_vms_per_node:
-        running = len(guests_on(cluster, node.id))
-        if running >= limits.running_vms_per_node:
-            message = f"{node.name} already runs {running} virtual machines, the maximum on {cluster.profile.product}."
-            problems.append(Problem("too-many-vms", message, "Move or shut down a virtual machine on this node first."))
+    running = cluster.occupied_on(node.id).vm_count
+    if running >= cluster.profile.limits.running_vms_per_node:
+        message = f"{node.name} already runs {running} virtual machines, the maximum on {cluster.profile.product}."
+        problems.append(Problem("too-many-vms", message, "Move or shut down a virtual machine on this node first."))
     problems.extend(more_vcpus_problems(cluster, node, (vm,)))
     problems.extend(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling))
     return tuple(problems)
@@ -213,7 +212,7 @@ def min_vcpus(cluster: Cluster, node: Node) -> int:
     return limits.vcpus_per_node
 
 
-def max_vcpus(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> int:
+def max_vcpus(cluster: Cluster, node: Node, guests: Iterable[VirtualMachine]) -> int:
     """Return the number of virtual processors that a node with these guests may run.
 
     2008 R2 allows 8 for each logical processor, or 12 with SP1 if every guest is Windows 7.
@@ -227,33 +226,48 @@ def max_vcpus(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> int
 
 def guests_on(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the VMs that use memory on a node."""
-    return [cluster.vms[vm] for vm in cluster.vms_on(node) if cluster.vms[vm].state.holds_memory]
+    return list(_guests(cluster, node))
 
 
-def coming_to(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
-    """Return the VMs that are on their way to a node and have memory reserved there."""
-    vms = cluster.vms
-    tasks = cluster.tasks_on(node)
-    return [vms[task.vm] for task in tasks if task.target == node and task.reserved_bytes and task.vm in vms]
+def _claimants(cluster: Cluster, node: NodeId) -> Iterator[VirtualMachine]:
+    """Yield the VMs of `Cluster.claimed_on`."""
+    yield from _guests(cluster, node)
+    for task in cluster.tasks_on(node):
+        if task.target == node and task.reserved_bytes and task.vm in cluster.vms:
+            yield cluster.vms[task.vm]
+
+
+def _guests(cluster: Cluster, node: NodeId) -> Iterator[VirtualMachine]:
+    for vm in cluster.vms_owned_by(node):
+        if vm.state.holds_memory:
+            yield vm
+
+
+def lacks_vcpus(cluster: Cluster, node: Node, more: Sequence[VirtualMachine]) -> bool:
+    """Return whether a node may not run more VMs in addition to its own and those on their way.
+
+    This runs for every VM and node, so the guests are only examined if the sum of their processors doesn't decide.
+    """
+    vcpus = cluster.claimed_on(node.id).vcpus + sum(vm.vcpus for vm in more)
+    if vcpus <= min_vcpus(cluster, node):
+        return False
+    return vcpus > max_vcpus(cluster, node, chain(more, _claimants(cluster, node.id)))
 
 
 def more_vcpus_problems(
     cluster: Cluster, node: Node, more: Sequence[VirtualMachine], coming: Sequence[VirtualMachine] = ()
 ) -> Iterator[Problem]:
-    """Check that a node may run more VMs in addition to its own and those on their way.
-
-    This runs for every VM and node, so the guests are only examined if the sum of their processors doesn't decide.
-    """
-    vcpus = cluster.vcpus_on(node.id)
-    for vm in (*coming, *more):
-        vcpus += vm.vcpus
+    """Check that a node may run these VMs in addition to its own."""
+    vcpus = cluster.occupied_on(node.id).vcpus + sum(vm.vcpus for vm in (*more, *coming))
     if vcpus > min_vcpus(cluster, node):
-        yield from ratio_problems(cluster, node, [*guests_on(cluster, node.id), *coming, *more])
+        yield from ratio_problems(cluster, node, chain(more, coming, _guests(cluster, node.id)), vcpus)
 
 
-def ratio_problems(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> Iterator[Problem]:
-    """Check that a node may run the virtual processors of these VMs together."""
-    vcpus = sum(guest.vcpus for guest in guests)
+def ratio_problems(cluster: Cluster, node: Node, guests: Iterable[VirtualMachine], vcpus: int = 0) -> Iterator[Problem]:
+    """Check that a node may run the virtual processors of these VMs together. `vcpus`: their sum, if it's known."""
+    if not vcpus:
+        guests = list(guests)
+        vcpus = sum(guest.vcpus for guest in guests)
     vcpu_limit = max_vcpus(cluster, node, guests)
     if vcpus > vcpu_limit:
         logical = cluster.logical_processors_of(node.id)
@@ -281,9 +295,9 @@ def joint_reserve_problems(cluster: Cluster, vms: Sequence[VirtualMachine], node
     wanted = reserved_percent(vms)
     if not wanted:
         return ()
-    ids = {vm.id for vm in vms}
-    others = {vm.id: vm for vm in (*guests_on(cluster, node), *coming_to(cluster, node)) if vm.id not in ids}
-    reserved = reserved_percent(others.values())
+    as_they_are = (cluster.vms[vm.id] for vm in vms if vm.id in cluster.vms)
+    counted = (vm for vm in as_they_are if node in cluster.nodes_claimed_by(vm))
+    reserved = cluster.reserved_percent_on(node) - reserved_percent(counted)
     logical = cluster.logical_processors_of(node)
     if reserved + wanted <= 100 * logical:
         return ()

@@ -14,8 +14,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.requests.checks.host_rules import soft_conflicts
+from hvgui.cluster.values.ids import NodeId
+from hvgui.requests.checks.host_rules import classmates_on, soft_conflicts
 
 Sites = tuple[str, ...]
 """The sites that a VM prefers, the best one first."""
@@ -79,8 +79,4 @@ def hosts_anti_affined(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> bo
     """Return whether a node hosts, or will host, a VM that this one avoids: by their class, or by a soft rule."""
     if cluster.affinity.rules and soft_conflicts(cluster, vm, node):
         return True
-    if not vm.anti_affinity:
-        return False
-    classes = set(vm.anti_affinity)
-    vm_ids: list[VmId] = [*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node) if task.target == node)]
-    return any(other != vm.id and classes.intersection(cluster.vms[other].anti_affinity) for other in vm_ids)
+    return next(classmates_on(cluster, vm, node), None) is not None

@@ -16,13 +16,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
 from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
-from hvgui.requests.checks.start_checks import (
-    coming_to,
-    dvd_problems,
-    guests_on,
-    joint_reserve_problems,
-    more_vcpus_problems,
-)
+from hvgui.requests.checks.start_checks import dvd_problems, joint_reserve_problems, lacks_vcpus
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover_rules.reasons import NodeRefusal, RefusalCode
 
@@ -165,12 +159,9 @@ def _capacity_refusal(
     if lacks_bytes > could_give_bytes:
         wanted_bytes = sum(vm.memory_bytes for vm in group)
         return NodeRefusal(RefusalCode.MEMORY, wanted_bytes=wanted_bytes, has_reclaimed=could_give_bytes > 0)
-    coming = coming_to(cluster, node)
-    places = cluster.profile.limits.running_vms_per_node - len(coming) - len(group)
-    # Only running VMs count, but they needn't be picked out unless all VMs of the node are too many.
-    if cluster.vm_count_on(node) > places and len(guests_on(cluster, node)) > places:
+    if cluster.claimed_on(node).vm_count + len(group) > cluster.profile.limits.running_vms_per_node:
         return NodeRefusal(RefusalCode.TOO_MANY_VMS)
-    if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
+    if lacks_vcpus(cluster, cluster.nodes[node], group):
         return NodeRefusal(RefusalCode.TOO_MANY_VCPUS)
     if joint_reserve_problems(cluster, group, node):
         return NodeRefusal(RefusalCode.RESERVES)

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
-import cProfile
-import pstats
+import sys
 from collections import Counter
 from collections.abc import Callable
 from copy import deepcopy
+from types import FrameType
 
 import pytest
+from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.past_readings import Readings
+from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from tests.harness.inventories.collected_inventories import GIB, Json
 from tests.harness.inventories.dormant_faults import KESSEL, setting, sound
 from tests.harness.inventories.fault_product import imported
 
-FEW_VMS = 28
+FEW_VMS = 42
 TIMES = 4
+_LISTS_OF_NODES = (Cluster.vms_on.__code__, Cluster.tasks_on.__code__, Cluster.vms_on_volume.__code__)
 _FOLDER = "C:\\ClusterStorage\\Lager\\"
 
 Ailment = Callable[[Json, int], object]
@@ -82,30 +86,95 @@ def inventory_with(count: int, ailment: Ailment) -> Json:
     return inventory
 
 
-def calls_by_function(inventory: Json) -> Counter[str]:
-    profile = cProfile.Profile()
-    with profile:
+def some_fault(vm: Json, number: int) -> None:
+    FAULTS[number % len(FAULTS)](vm, number)
+
+
+def no_fault(_vm: Json, _number: int) -> None:
+    """Leave the VM as it is."""
+
+
+def _lower_limits(cluster: Cluster, **limits: int) -> None:
+    cluster.put(replace(cluster.profile, limits=replace(cluster.profile.limits, **limits)))
+
+
+# A real node is full at thousands of processors. Each of these leaves room for half of a failed node's VMs.
+
+
+def few_vcpus_left(cluster: Cluster) -> None:
+    _lower_limits(cluster, vcpus_per_node=sum(vm.vcpus for vm in cluster.vms.values()) * 5 // 12)
+
+
+def few_places_left(cluster: Cluster) -> None:
+    _lower_limits(cluster, running_vms_per_node=len(cluster.vms) * 5 // 12)
+
+
+def few_reserves_left(cluster: Cluster) -> None:
+    count = len(cluster.vms)
+    for node in list(cluster.nodes.values()):
+        cluster.put(replace(node, processor=replace(node.processor, sockets=count // FEW_VMS)))
+    percent = 100 * cluster.logical_processors_of(node.id) * 12 // (5 * count)
+    for vm in list(cluster.vms.values()):
+        cluster.put(replace(vm, vcpus=1, scheduling=Scheduling(reserve_percent=percent)))
+
+
+def apart_in_pairs(cluster: Cluster) -> None:
+    for vm in list(cluster.vms.values()):
+        cluster.put(replace(vm, anti_affinity=(f"Pair {vm.id // 2}",)))
+
+
+def work_by_function(action: Callable[[], object]) -> Counter[str]:
+    """Return how many lines each function runs, so that a loop counts even if it calls nothing.
+
+    A function that gets a list of VMs or tasks from the cluster is charged its length.
+    """
+    work: Counter[object] = Counter()
+
+    def count(frame: FrameType, event: str, result: object) -> Callable[..., object]:
+        work[frame.f_code] += 1
+        if event == "return" and frame.f_code in _LISTS_OF_NODES:
+            work[frame.f_back.f_code] += len(result)
+        return count
+
+    before = sys.gettrace()
+    sys.settrace(count)
+    try:
+        action()
+    finally:
+        sys.settrace(before)
+    return Counter({f"{code.co_qualname} ({code.co_filename}:{code.co_firstlineno})": work[code] for code in work})
+
+
+def work_of_health(count: int, ailment: Ailment, tighten: Callable[[Cluster], None] | None) -> Counter[str]:
+    inventory = inventory_with(count, ailment)
+
+    def import_and_check() -> None:
         cluster = imported(inventory)
         cluster.put(Readings())
+        if tighten is not None:
+            tighten(cluster)
         evidence = HealthEvidence(cluster, is_complete=True)
-        evidence.may_simulate = False  # The engine has its own test of scaling.
-        findings = findings_of(evidence)
-    assert "volume-full" in {finding.kind for finding in findings}
-    # By caller, because a built-in function has too many others for one loop to show.
-    calls: Counter[str] = Counter()
-    for (_, _, name), (*_, callers) in pstats.Stats(profile).stats.items():
-        for caller, counts in callers.items():
-            calls[f"{caller} calls {name}"] += counts[0]
-    return calls
+        assert "volume-full" in {finding.kind for finding in findings_of(evidence)}
+        if tighten in (few_vcpus_left, few_places_left, few_reserves_left):
+            assert all(loss.offline and loss.restarts for loss in evidence.losses.values())
+
+    return work_by_function(import_and_check)
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize(
-    "ailment", [old_checkpoint, lambda vm, number: FAULTS[number % len(FAULTS)](vm, number)], ids=["crowded", "sick"]
+    ("ailment", "tighten"),
+    [
+        (old_checkpoint, None),
+        (some_fault, apart_in_pairs),
+        (no_fault, few_vcpus_left),
+        (no_fault, few_places_left),
+        (no_fault, few_reserves_left),
+    ],
 )
-def test_no_function_is_called_for_each_pair_of_vms(ailment: Ailment) -> None:
-    few = calls_by_function(inventory_with(FEW_VMS, ailment))
-    many = calls_by_function(inventory_with(TIMES * FEW_VMS, ailment))
+def test_no_function_works_for_each_pair_of_vms(ailment: Ailment, tighten: Callable[[Cluster], None] | None) -> None:
+    few = work_of_health(FEW_VMS, ailment, tighten)
+    many = work_of_health(TIMES * FEW_VMS, ailment, tighten)
     # Quadratic work grows 16 times. Single functions show that long before the sum does.
-    frequent = (function for function, calls in many.items() if calls > 5 * TIMES * FEW_VMS)
-    assert [function for function in frequent if many[function] > 2 * TIMES * few[function]] == []
+    busy = {function: (few[function], work) for function, work in many.items() if work > 20 * TIMES * FEW_VMS}
+    assert {function: work for function, work in busy.items() if work[1] > 2 * TIMES * work[0]} == {}

@@ -465,7 +465,7 @@ def _mark_snapshot(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> N
 
 def vms_to_merge(world: World) -> tuple[VmId, ...]:
     """Return the VMs with snapshots whose state has just changed."""
-    if not world.cluster.has_snapshots:
+    if not world.cluster.has_deleted_snapshots:
         return ()
     candidates = dict.fromkeys(world.pending.changed_vms)
     for lun in world.pending.changed_luns:
