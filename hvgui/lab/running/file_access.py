@@ -6,7 +6,6 @@ import contextlib
 import logging
 import sqlite3
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from hvgui.engine.state.world import World
 from hvgui.lab.file.autosave import create_lab_file
@@ -21,9 +20,6 @@ from hvgui.lab.file.reading import (
 )
 from hvgui.lab.file.upgrade import upgrade_file
 from hvgui.lab.messages.errors import DamagedLabError, LabError, UnwritableLabError
-
-if TYPE_CHECKING:
-    pass
 
 _log = logging.getLogger(__name__)
 

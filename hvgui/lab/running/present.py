@@ -65,15 +65,16 @@ class Present:
 
     def advance(self, until_ns: int, is_done: Callable[[], bool] | None = None) -> None:
         """Simulate toward a moment for at most one slice, or until `is_done`."""
+        world = self.world
         if self.is_mid_instant and self.autosave.awaits_moment:
             # The state after the last request must be kept before time passes.
-            until_ns = self.now_ns
-        elif until_ns > self.now_ns:
-            self.autosave.keep_moment(self.world)
+            until_ns = world.now_ns
+        elif until_ns > world.now_ns:
+            self.autosave.keep_moment(world)
         is_slice_over = self.begin_slice()
         should_stop = is_slice_over if is_done is None else lambda: is_slice_over() or is_done()
         started = self._work_clock()
-        has_arrived = run.advance_to(self.world, until_ns, self.sink, should_stop)
+        has_arrived = run.advance_to(world, until_ns, self.sink, should_stop)
         self.settle(is_slice_over)
         worked_seconds = self._work_clock() - started
         self.autosave.worked(worked_seconds)

@@ -69,26 +69,9 @@ class QuestionsOnCopies(ABC):
         self._reader = reader
         self._study_runner: StudyRunner | None = None
         self._plan_runner: PlanRunner | None = None
-        # One for each kind of question, so that a new question only cancels an older one of its own kind.
-        self._balance_plans: LongQuestions[BalancePlan] = LongQuestions(pool, reader)
-        self._rooms: LongQuestions[RoomLeft | None] = LongQuestions(pool, reader)
-        self._side_by_sides: LongQuestions[SideBySide] = LongQuestions(pool, reader)
-        self._releases: LongQuestions[tuple[ReleaseCourse, ...]] = LongQuestions(pool, reader)
-        self._landings: LongQuestions[dict[VmId, NodeId]] = LongQuestions(pool, reader)
-        self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(pool, reader)
-        self._milestones: LongQuestions[Milestones] = LongQuestions(pool, reader)
-        self._job_ends: LongQuestions[JobEnds] = LongQuestions(pool, reader)
-        self._first_looks: LongQuestions[HealthReport] = LongQuestions(pool, reader)
-        self._health_checks: LongQuestions[HealthReport] = LongQuestions(pool, reader)
-        self._health_pages: LongQuestions[str] = LongQuestions(pool, reader)
-        self._fixes: LongQuestions[FixTrial] = LongQuestions(pool, reader)
-        self._last_nights: LongQuestions[NightComparison] = LongQuestions(pool, reader)
-        self._capacities: LongQuestions[CapacityReport] = LongQuestions(pool, reader)
-        self._options: LongQuestions[tuple[CapacityOption, ...]] = LongQuestions(pool, reader)
-        self._option_nights: LongQuestions[CapacityOption] = LongQuestions(pool, reader)
+        self._kinds: dict[object, LongQuestions[Any]] = {}
+        """By the function that answers them, so that a new question only cancels an older one of its own kind."""
         self._world_of_options: Future[World] | None = None
-        self._replays: LongQuestions[ReplayAdvice] = LongQuestions(pool, reader)
-        self._replay_labs: LongQuestions[ReplayLab] = LongQuestions(pool, reader)
         self._waiting: set[Future[Any]] = set()
         """Answers that callers are waiting for."""
 
@@ -105,12 +88,12 @@ class QuestionsOnCopies(ABC):
 
         A newer call cancels an older one. The future may have a LabError.
         """
-        return self._ask_in_process(self._balance_plans, partial(plan_balance_from_state, wish=wish, loads=loads))
+        return self._ask_in_process(partial(plan_balance_from_state, wish=wish, loads=loads))
 
     @property
     def plan_fraction(self) -> float | None:
         """Return the progress of the newest plan, 0..1. None: there is none."""
-        return self._balance_plans.fraction
+        return self._questions(plan_balance_from_state).fraction
 
     def study(self, cases: Sequence[WhatIfCase], like: VmId | None = None) -> Study:
         """Start a what-if analysis on copies of the simulation.
@@ -124,36 +107,36 @@ class QuestionsOnCopies(ABC):
 
     def first_look(self) -> Future[HealthReport]:
         """Return the quick part of the health check, which simulates no failure. A newer call cancels an older one."""
-        return self._ask_in_process(self._first_looks, worker_calls.first_look)
+        return self._ask_in_process(worker_calls.first_look)
 
     def check_health(self) -> Future[HealthReport]:
         """Return the complete health check. Canceling the future ends it, and so does a newer call."""
-        return self._ask_in_process(self._health_checks, partial(worker_calls.check_health, lab_file=self.path))
+        return self._ask_in_process(partial(worker_calls.check_health, lab_file=self.path))
 
     @property
     def health_fraction(self) -> float | None:
         """Return the progress of the newest complete health check, 0..1. None: there is none, or it hasn't begun."""
-        return self._health_checks.fraction
+        return self._questions(worker_calls.check_health).fraction
 
     def health_page(self) -> Future[str]:
         """Return the Health report as HTML. It has a check of its own, so that it doesn't cancel `check_health`."""
-        return self._ask_in_process(self._health_pages, partial(worker_calls.health_page, lab_file=self.path))
+        return self._ask_in_process(partial(worker_calls.health_page, lab_file=self.path))
 
     @property
     def health_page_fraction(self) -> float | None:
         """Return the progress of the newest Health report, 0..1. None: there is none, or it hasn't begun."""
-        return self._health_pages.fraction
+        return self._questions(worker_calls.health_page).fraction
 
     def try_fix(self, finding: HealthFinding) -> Future[FixTrial]:
         """Return the figures before and after a finding's fix. A newer call cancels an older one."""
-        return self._ask_in_process(self._fixes, partial(worker_calls.try_fix, finding=finding))
+        return self._ask_in_process(partial(worker_calls.try_fix, finding=finding))
 
     def capacity(self, question: CapacityQuestion) -> Future[CapacityReport]:
         """Return how much room is left, and when it runs out.
 
         A newer call cancels an older one. The future may have a CapacityError.
         """
-        return self._ask_in_process(self._capacities, partial(worker_calls.capacity, question=question))
+        return self._ask_in_process(partial(worker_calls.capacity, question=question))
 
     def capacity_options(
         self, question: CapacityQuestion, wishes: Sequence[OptionWish] = ()
@@ -164,7 +147,7 @@ class QuestionsOnCopies(ABC):
         """
         self._world_of_options = self._forked()
         work = partial(worker_calls.options, question=question, wishes=tuple(wishes))
-        return self._track(self._options.ask(self._world_of_options, work))
+        return self._track(self._questions(work).ask(self._world_of_options, work))
 
     def finished_option(self, question: CapacityQuestion, row: CapacityOption) -> Future[CapacityOption]:
         """Return one of the newest options with its figures, or else its patch night. A newer call cancels an older.
@@ -173,12 +156,12 @@ class QuestionsOnCopies(ABC):
         """
         world = self._world_of_options or self._forked()
         work = partial(worker_calls.finished_option, question=question, row=row)
-        return self._track(self._option_nights.ask(world, work))
+        return self._track(self._questions(work).ask(world, work))
 
     @property
     def capacity_options_fraction(self) -> float | None:
         """Return the progress of the newest options, 0..1. None: there are none, or they haven't begun."""
-        return self._options.fraction
+        return self._questions(worker_calls.options).fraction
 
     def plan_maintenance(self, choices: MaintenanceChoices) -> PlanInProgress:
         """Start planning maintenance on copies of the simulation. A newer plan cancels an older one."""
@@ -189,7 +172,7 @@ class QuestionsOnCopies(ABC):
 
     def compare_last_night(self) -> Future[NightComparison]:
         """Return the last patch night beside its forecast. Canceling the future ends it, and so does a newer call."""
-        return self._ask_in_process(self._last_nights, worker_calls.compare_last_night)
+        return self._ask_in_process(worker_calls.compare_last_night)
 
     def end_planning(self) -> None:
         """Cancel planning, and end the processes that were kept for the next plan."""
@@ -198,89 +181,86 @@ class QuestionsOnCopies(ABC):
 
     def try_case(self, case: WhatIfCase) -> Future[WhatIfOutcome]:
         """Return the result of one case, independently of any analysis. A newer call cancels an older one."""
-        return self._ask_in_process(self._cases, partial(worker_calls.try_case, case=case))
+        return self._ask_in_process(partial(worker_calls.try_case, case=case))
 
     def room_left(self, like: VmId | None = None) -> Future[RoomLeft | None]:
         """Return how many more VMs like the given one fit, by default of the most common size.
 
         None: there is no such VM, or no node is up.
         """
-        return self._ask_in_process(self._rooms, partial(worker_calls.room_left, like=like))
+        return self._ask_in_process(partial(worker_calls.room_left, like=like))
 
     def landings(self) -> Future[dict[VmId, NodeId]]:
         """Return the next node of each VM that will leave a draining, isolated or failed node.
 
         A newer call cancels an older one.
         """
-        return self._ask_in_process(self._landings, worker_calls.destinations)
+        return self._ask_in_process(worker_calls.destinations)
 
     def milestones(self) -> Future[Milestones]:
         """Return when drains will end, nodes will join and failed VMs will run again.
 
         A newer call cancels an older one.
         """
-        return self._ask_in_process(self._milestones, worker_calls.milestones)
+        return self._ask_in_process(worker_calls.milestones)
 
     def job_ends(self) -> Future[JobEnds]:
         """Return when the running tasks and operations will end. A newer call cancels an older one."""
-        return self._ask_in_process(self._job_ends, worker_calls.job_ends)
+        return self._ask_in_process(worker_calls.job_ends)
 
     def recovery(self, vms: Sequence[VmId]) -> Future[RecoveryForecast]:
         """Return when these VMs will start and run again. The caller cancels an outdated question."""
-        return self._ask_in_process(
-            LongQuestions(self._pool, self._reader), partial(worker_calls.recovery, vms=tuple(vms))
-        )
+        return self._ask_separately(partial(worker_calls.recovery, vms=tuple(vms)))
 
     def failure_preview(self, requests: Sequence[Request]) -> Future[FailurePreview]:
         """Return what failures would do. The caller cancels an outdated question."""
         work = partial(worker_calls.failure_preview, requests=tuple(requests))
-        return self._ask_in_process(LongQuestions(self._pool, self._reader), work)
+        return self._ask_separately(work)
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
         """Compare the next half minute in two variants, for example with and without SLAT."""
-        return self._ask_in_process(self._side_by_sides, partial(worker_calls.side_by_side, question=question))
+        return self._ask_in_process(partial(worker_calls.side_by_side, question=question))
 
     def preview(self, question: PreviewQuestion) -> Future[Preview]:
         """Return the performance data that requests would lead to.
 
         Each open dialog has its own preview, so the caller cancels the one that it no longer needs.
         """
-        return self._ask_in_process(
-            LongQuestions(self._pool, self._reader), partial(worker_calls.preview, question=question)
-        )
+        return self._ask_separately(partial(worker_calls.preview, question=question))
 
     def migration_remedy(self, migrations: Migrations) -> Future[MigrationRemedy | None]:
         """Return what would best spare the clients of these migrations. The caller cancels an outdated question."""
         work = partial(worker_calls.migration_remedy, migrations=migrations)
-        return self._ask_in_process(LongQuestions(self._pool, self._reader), work)
+        return self._ask_separately(work)
 
     def on_each_release(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
         """Return what a failure would do to the cluster on each release of Windows Server.
 
         A newer call cancels an older one.
         """
-        return self._ask_in_process(self._releases, partial(worker_calls.releases, question=question))
+        return self._ask_in_process(partial(worker_calls.releases, question=question))
 
     @property
     def releases_fraction(self) -> float | None:
         """Return the progress of the newest comparison of releases, 0..1. None: there is none."""
-        return self._releases.fraction
+        return self._questions(worker_calls.releases).fraction
 
     def what_would_have_helped(self, question: ReplayQuestion) -> Future[ReplayAdvice]:
         """Replay an outage with several changes. Canceling the future ends it, and so does a newer call."""
         work = partial(worker_calls.what_would_have_helped, question=question)
-        return self._track(self._replays.ask_about(self._before_outage(question), work))
+        return self._track(self._questions(work).ask_about(self._before_outage(question), work))
 
     def replay_lab(self, question: ReplayQuestion, order: ReplayLabOrder) -> Future[ReplayLab]:
         """Save a new lab in which an outage is about to happen again. The future may have a LabError."""
         path = free_path(labs_folder(), order.name)
         work = partial(worker_calls.replay_lab, question=question, order=order, path=path)
-        return self._track(self._replay_labs.ask_about(self._before_outage(question), work))
+        return self._track(self._questions(work).ask_about(self._before_outage(question), work))
 
     @property
     def replay_fraction(self) -> float:
         """Return the progress of the newest lab of a replay, or else of the newest advice, 0..1."""
-        return self._replay_labs.fraction or self._replays.fraction or 0.0
+        of_lab = self._questions(worker_calls.replay_lab).fraction
+        return of_lab or self._questions(worker_calls.what_would_have_helped).fraction or 0.0
 
     def wait_for_worker(self, work: _WorkOn[_Data, _T], data: _Data, on_progress: Callable[[float], None]) -> _T:
         """Return what `work` returns in a worker process. This blocks, so call it on a thread.
@@ -303,7 +283,19 @@ class QuestionsOnCopies(ABC):
             if runner is not None:
                 runner.close()
 
-    def _ask_in_process(self, questions: LongQuestions[_T], work: Work[_T]) -> Future[_T]:
+    def _questions(self, work: Callable[..., _T]) -> LongQuestions[_T]:
+        """Return the questions that a function answers, whatever its arguments are."""
+        function = work.func if isinstance(work, partial) else work
+        # In one step, because two threads may ask at once.
+        return self._kinds.setdefault(function, LongQuestions(self._pool, self._reader))
+
+    def _ask_in_process(self, work: Work[_T]) -> Future[_T]:
+        """Ask about the world that is shown, and cancel an older question of the same kind."""
+        return self._track(self._questions(work).ask(self._forked(), work))
+
+    def _ask_separately(self, work: Work[_T]) -> Future[_T]:
+        """Ask about the world that is shown, and cancel nothing."""
+        questions: LongQuestions[_T] = LongQuestions(self._pool, self._reader)
         return self._track(questions.ask(self._forked(), work))
 
     def _track(self, answer: Future[_T]) -> Future[_T]:
@@ -351,11 +343,7 @@ class LongQuestions(Generic[_T]):
         self._newest.offer(answer)
 
         def send(done: Future[_Data]) -> None:
-            if done.cancelled():
-                _fail(answer, LabError(CLOSED))
-            elif (error := done.exception()) is not None:
-                _fail(answer, error)
-            else:
+            if not _forward_error(done, answer):
                 # Starting a process would hold up the thread that has delivered the data.
                 self._run_or_fail(
                     answer, lambda: self._encoder.submit(lambda: self._begin(done.result(), work, answer))
@@ -365,11 +353,8 @@ class LongQuestions(Generic[_T]):
         return answer
 
     def _encode(self, fork: Future[World], work: Work[_T], answer: Future[_T]) -> None:
-        error = LabError(CLOSED) if fork.cancelled() else fork.exception()
-        if error is not None:
-            _fail(answer, error)
-            return
-        self._run_or_fail(answer, lambda: self._encoder.submit(self._send, fork.result(), work, answer))
+        if not _forward_error(fork, answer):
+            self._run_or_fail(answer, lambda: self._encoder.submit(self._send, fork.result(), work, answer))
 
     def _send(self, world: World, work: Work[_T], answer: Future[_T]) -> None:
         """Encode the world and submit the question. Runs on the encoder's thread."""
@@ -412,12 +397,14 @@ def _cancel_if_abandoned(answer: Future[_T], calculation: RemoteCalculation[_T])
 
 
 def _forward_result(done: Future[_T], answer: Future[_T]) -> None:
-    error = LabError(CLOSED) if done.cancelled() else done.exception()
-    if error is not None:
-        _fail(answer, error)
-    else:
+    if not _forward_error(done, answer):
         resolve_future(answer, done.result())
 
 
-def _fail(answer: Future[_T], error: BaseException) -> None:
+def _forward_error(done: Future[Any], answer: Future[_T]) -> bool:
+    """Fail the answer if `done` has failed or was canceled, and return whether it has."""
+    error = LabError(CLOSED) if done.cancelled() else done.exception()
+    if error is None:
+        return False
     fail_future(answer, error if isinstance(error, Exception) else LabError(str(error)))
+    return True

@@ -209,9 +209,7 @@ class Session(ClusterSession):
 
         Consecutive requests with the same object as `undo_step` are undone and redone as a whole.
         """
-        answer: Future[Receipt] = Future()
-        self._post(partial(self._loop.submit, request, answer, undo_step), answer)
-        return answer
+        return self._post_for_answer(partial(self._loop.submit, request, undo_step=undo_step))
 
     def play(self) -> None:
         """Let time pass."""
@@ -261,9 +259,7 @@ class Session(ClusterSession):
         """
         if not requests:
             raise ValueError("A rehearsal needs at least one request.")
-        answer: Future[Receipt] = Future()
-        self._post(partial(self._loop.rehearse, time_ns, tuple(requests), answer), answer)
-        return answer
+        return self._post_for_answer(partial(self._loop.rehearse, time_ns, tuple(requests)))
 
     def submit_stages(self, stages: Sequence[Sequence[Request]]) -> Future[Receipt]:
         """Make groups of requests as one undo step, and after each group skip ahead until its work is done.
@@ -273,23 +269,17 @@ class Session(ClusterSession):
         """
         if not stages or not all(stages):
             raise ValueError("Each stage needs at least one request.")
-        answer: Future[Receipt] = Future()
-        self._post(partial(self._loop.submit_stages, tuple(map(tuple, stages)), answer), answer)
-        return answer
+        return self._post_for_answer(partial(self._loop.submit_stages, tuple(map(tuple, stages))))
 
     def _load_recorder(self) -> LoadRecorder:
         return LoadRecorder() if self._loop.past.shows_other_branch else self._loop.loads
 
     def _ask_world(self, question: Callable[[World], _T]) -> Future[_T]:
-        answer: Future[_T] = Future()
-        self._post(partial(self._loop.answer, question, answer), answer)
-        return answer
+        return self._post_for_answer(partial(self._loop.answer, question))
 
     def save_as(self, path: Path) -> Future[Path]:
         """Copy the lab to another file and continue there. The future may have a LabError."""
-        answer: Future[Path] = Future()
-        self._post(partial(self._loop.answer, partial(self._move_to, real_path(path)), answer), answer)
-        return answer
+        return self._ask_world(partial(self._move_to, real_path(path)))
 
     def keep_arrangement(self, text: str) -> None:
         """Save the folders and saved searches of the window.
@@ -431,9 +421,7 @@ class Session(ClusterSession):
         return salvage(path, to, on_progress)
 
     def _post_to_history(self, step: Callable[[Future[_T]], None]) -> Future[_T]:
-        answer: Future[_T] = Future()
-        self._post(partial(self._loop.past.ask, step, answer), answer)
-        return answer
+        return self._post_for_answer(partial(self._loop.past.ask, step))
 
     def close(self, timeout_seconds: float = 5.0) -> None:
         """Save the lab, close its file and stop all threads and processes. A second call has no effect."""
@@ -462,6 +450,12 @@ class Session(ClusterSession):
         self.is_read_only = False
         self._loop.present.is_read_only = False
         return path
+
+    def _post_for_answer(self, call: Callable[[Future[_T]], None]) -> Future[_T]:
+        """Have the loop make a call with a new future, and return that future."""
+        answer: Future[_T] = Future()
+        self._post(partial(call, answer), answer)
+        return answer
 
     def _post(self, message: Callable[[], None], answer: Future[Any] | None = None) -> None:
         if answer is not None:
