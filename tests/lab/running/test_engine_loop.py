@@ -127,6 +127,20 @@ def test_step_stops_at_the_next_event(bench: Callable[..., Bench], record: Clust
     assert wanted <= met
 
 
+def test_clock_plays_on_when_a_rehearsal_cancels_stages(bench: Callable[..., Bench]) -> None:
+    one = bench()
+    one.loop.play()
+    stages: Future[Receipt] = Future()
+    one.loop.submit_stages(((MIGRATE,), (PauseVm(VmId(0)),)), stages)
+    one.go_on_until(5)
+    one.loop.rehearse(None, (PauseVm(VmId(1)),), Future())
+    assert stages.result(0).problems[0].code == "rehearsal-canceled"
+    canceled_ns = one.loop.world.now_ns
+    for _ in range(5):
+        one.turn()
+    assert one.loop.world.now_ns > canceled_ns
+
+
 def test_idle_step_is_one_second(bench: Callable[..., Bench], record: ClusterRecord) -> None:
     one = bench(ClusterRecord(nodes=record.nodes, networks=record.networks, links=record.links))
     one.loop.step()
