@@ -35,5 +35,5 @@ def health_checks() -> str:
                 questions += " (unknown)"
             actions = ", ".join(dict.fromkeys(_ACTION_WORDS[action] for action in check.endangers))
             rows.append((check.title, questions, actions, check.remark))
-        sections.append(f"## {subject}\n\n{markdown_table(('Condition', 'Affects', 'Warns before', 'Notes'), rows)}")
+        sections.append(f"## {subject}\n\n{markdown_table(('Health check', 'Affects', 'Warns before', 'Notes'), rows)}")
     return "\n".join(sections)
