@@ -584,6 +584,17 @@ class Cluster:
             if task.target != task.source:
                 counts[task.target] = counts.get(task.target, 0) + sign
 
+    # Words
+
+    @property
+    def noun(self) -> str:
+        """Return what a sentence calls it."""
+        return self.wording("cluster", on_host="host")
+
+    def wording(self, usual: str, *, on_host: str) -> str:
+        """Return the text for a cluster, or the one for a standalone host."""
+        return on_host if self.is_standalone else usual
+
     # Queries
 
     @property

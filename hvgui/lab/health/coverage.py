@@ -13,7 +13,6 @@ from hvgui.cluster.rules.knowledge.gaps import gap_phrase, open_gaps
 from hvgui.cluster.rules.measurements.past_use import volume_trend
 from hvgui.cluster.rules.storage.storage_access import luns_outside_pool
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.backups import backup_coverage
@@ -58,7 +57,7 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
     checks = checks_of(is_standalone=cluster.is_standalone)
     listed = [check for check in checks if check.listed_as and _is_check_applicable(cluster, check.reads)]
     skipped = [check for check in listed if not _has_facts(cluster, check, unread_topics)]
-    checked += _check_phrases([check for check in listed if check not in skipped])
+    checked += _check_phrases(cluster, [check for check in listed if check not in skipped])
     if not cluster.is_standalone:
         checked.append("the tests of Validate that take no disk offline")
     if cluster.pool.exists and Topic.POOL not in unread_topics:
@@ -70,7 +69,7 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
     if Topic.CHECKPOINTS in unread_topics and all(gap.topic is not Topic.CHECKPOINTS for gap in listed_gaps):
         not_checked.append("checkpoints")
     # The gaps have named what the other checks lack.
-    not_checked += _check_phrases([check for check in skipped if check.reads])
+    not_checked += _check_phrases(cluster, [check for check in skipped if check.reads])
     protection = [backup_coverage(cluster)]
     if is_imported(cluster):
         protection.append(replication_coverage(cluster))
@@ -79,16 +78,12 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
         not_checked += unchecked_phrases
     not_checked.append(_NEVER_CHECKED)
     if cluster.is_standalone:
-        return _of_host(checked), _of_host([*not_checked, _NEVER_READ_OF_HOST])
+        return tuple(checked), tuple(dict.fromkeys([*not_checked, _NEVER_READ_OF_HOST]))
     return _with_phrases_of_cluster(evidence, checked, not_checked, unread_topics)
 
 
 def _checked_failures(evidence: HealthEvidence) -> list[str]:
     return [] if evidence.node_failure.value == "unknown" else ["the failure of each node"]
-
-
-def _of_host(phrases: list[str]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(in_host_terms(phrase, is_standalone=True) for phrase in phrases))
 
 
 def _with_phrases_of_cluster(
@@ -131,12 +126,13 @@ def _has_facts(cluster: Cluster, check: HealthCheck, unread_topics: set[Topic]) 
     return unread_topics.isdisjoint(check.needs)
 
 
-def _check_phrases(checks: list[HealthCheck]) -> list[str]:
+def _check_phrases(cluster: Cluster, checks: list[HealthCheck]) -> list[str]:
     phrases = []
     if general := [check.listed_as for check in checks if not check.is_of_nodes]:
         phrases.append(list_names(general, len(general)))
     if of_nodes := [check.listed_as for check in checks if check.is_of_nodes]:
-        phrases.append(f"{list_names(of_nodes, len(of_nodes))} of the nodes")
+        nodes = cluster.wording("the nodes", on_host="the host")
+        phrases.append(f"{list_names(of_nodes, len(of_nodes))} of {nodes}")
     return phrases
 
 

@@ -417,7 +417,7 @@ class HostRatings:
             stars = MIN_STARS
             explanation = f"{cause}, so the virtual machine would have no connection to it"
             if not any(problem.code == _NETWORK_DOWN for problem in problems):
-                remedy = "Restore the network, or select another node."
+                remedy = cluster.wording("Restore the network, or select another node.", on_host="Restore the network.")
                 problems = (*problems, warning(_NETWORK_DOWN, f"{explanation}.", remedy))
         return Target(
             node,
@@ -560,7 +560,10 @@ class HostRatings:
             problems.append(Problem("not-possible-owner", text, "Select another node."))
         if node.is_up and not node.hardware_virtualisation:
             text = f"{node.name} has no hardware virtualization, so the virtual machine can't start there."
-            problems.append(warning("no-virtualisation", text, "Select another node, or replace its processors."))
+            remedy = self._cluster.wording(
+                "Select another node, or replace its processors.", on_host="Replace its processors."
+            )
+            problems.append(warning("no-virtualisation", text, remedy))
         if hosts_anti_affined(self._cluster, replace(machine, id=_NO_VM), node.id):
             text = f"{node.name} hosts a virtual machine with the same anti-affinity class."
             problems.append(warning("anti-affinity", text, "Select another node to keep them apart."))

@@ -90,7 +90,10 @@ def need_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
         yield Problem("no-tpm-certificates", text, f"Import them with their private keys into '{TPM_STORE}' there.")
     if sans := lacking_sans(node, vm):
         text = f"{node.name} has no virtual Fibre Channel SAN named {sans[0]}, which {vm.name} uses."
-        yield Problem("no-virtual-san", text, "Create the virtual SAN there, or select another node.")
+        remedy = cluster.wording(
+            "Create the virtual SAN there, or select another node.", on_host="Create the virtual SAN there."
+        )
+        yield Problem("no-virtual-san", text, remedy)
     if to != vm.owner and (device := binding_device(cluster, vm)):
         text = (
             f"{node.name} can't run {vm.name}, which needs a device of {node_name(cluster, vm.owner)}: {device.name}."

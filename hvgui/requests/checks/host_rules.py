@@ -56,11 +56,16 @@ def size_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
     logical = cluster.logical_processors_of(to)
     if vm.vcpus > logical and source_of(cluster, Input.NODE_PROCESSORS, cluster.nodes[to]).is_guess:
         text = f"The processors of {cluster.nodes[to].name} weren't read, and {vm.name} needs {vm.vcpus} logical ones."
-        yield warning("too-few-processors", text, "Look that up first, or select another node.")
+        remedy = cluster.wording("Look that up first, or select another node.", on_host="Look that up first.")
+        yield warning("too-few-processors", text, remedy)
     elif vm.vcpus > logical:
         text = f"{cluster.nodes[to].name} can't run {vm.name}, which has {vm.vcpus} virtual processors, because the"
         text = f"{text} node has only {logical} logical {plural(logical, 'processor', 'processors')}."
-        yield Problem("too-few-processors", text, "Select a larger node, or give the virtual machine fewer processors.")
+        remedy = cluster.wording(
+            "Select a larger node, or give the virtual machine fewer processors.",
+            on_host="Give the virtual machine fewer processors.",
+        )
+        yield Problem("too-few-processors", text, remedy)
 
 
 def release_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
@@ -71,7 +76,8 @@ def release_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterat
     # Labs of older versions run VMs on any processor, as they always have.
     if cluster.profile.functional_level and needs_slat(release) and not node.processor.slat:
         text = f"{node.name} can't run {vm.name} because its processor lacks second level address translation."
-        yield Problem("no-slat", text, "Replace the processors, or select another node.")
+        remedy = cluster.wording("Replace the processors, or select another node.", on_host="Replace the processors.")
+        yield Problem("no-slat", text, remedy)
     if not runs_version(release, version):
         text = f"{node.name} can't run {vm.name}: its configuration version is {version:.1f}, and"
         text = f"{text} {release.product} runs {release.oldest_vm_version:.1f} to {release.vm_version:.1f}."
@@ -347,7 +353,11 @@ def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[P
         if wanted > free:
             device_name = "GPU partition" if kind is DeviceKind.PARTITION else "GPU"
             text = f"{node.name} can't run {vm.name} because no {device_name} is free there."
-            yield Problem("no-gpu", text, "Select another node, or shut down a virtual machine that uses one.")
+            remedy = cluster.wording(
+                "Select another node, or shut down a virtual machine that uses one.",
+                on_host="Shut down a virtual machine that uses one.",
+            )
+            yield Problem("no-gpu", text, remedy)
 
 
 def has_gpus_for(cluster: Cluster, vm: VirtualMachine, node: Node) -> bool:

@@ -19,7 +19,6 @@ from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_compared_bytes
@@ -91,12 +90,16 @@ def node_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
     are_processors_read = not source_of(cluster, Input.NODE_PROCESSORS, node).is_guess
     if vm.memory.settings.startup_bytes > node.memory_bytes and not is_memory_read:
         text = f"The memory of {node.name} wasn't read, so it isn't known whether it can have {vm.name}."
-        remedy = in_host_terms("Look that up first, or select another node.", is_standalone=cluster.is_standalone)
+        remedy = cluster.wording("Look that up first, or select another node.", on_host="Look that up first.")
         yield warning("node-too-small", text, remedy)
     elif vm.memory.settings.startup_bytes > node.memory_bytes:
         installed, needed = format_compared_bytes(node.memory_bytes, vm.memory.settings.startup_bytes)
         text = f"Can't import {vm.name} because it has {needed} of memory, and {node.name} has {installed} in all."
-        yield Problem("node-too-small", text, "Select a larger node, or give the original less memory first.")
+        remedy = cluster.wording(
+            "Select a larger node, or give the original less memory first.",
+            on_host="Give the original less memory first.",
+        )
+        yield Problem("node-too-small", text, remedy)
     for checkpoint in shown(vm.snapshots):
         has_more_processors = checkpoint.vcpus > cluster.logical_processors_of(to)
         has_more_memory = checkpoint.memory.settings.startup_bytes > node.memory_bytes
@@ -106,7 +109,10 @@ def node_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
                 f"Can't import {vm.name} because its {term} '{checkpoint.name}' has more processors or memory than "
                 f"{node.name}."
             )
-            yield Problem("node-too-small", text, f"Select a larger node, or export it without this {term}.")
+            remedy = cluster.wording(
+                f"Select a larger node, or export it without this {term}.", on_host=f"Export it without this {term}."
+            )
+            yield Problem("node-too-small", text, remedy)
 
 
 def _folder_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]:
@@ -253,7 +259,7 @@ def _start_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem]
     if vm.memory_bytes > cluster.free_bytes_on(vm.owner) and doubt_on_free_memory(cluster, vm.owner) is None:
         for problem in start_problems(cluster, vm):
             if problem.code == "memory":
-                remedy = in_host_terms("Select another node, or start it later.", is_standalone=cluster.is_standalone)
+                remedy = cluster.wording("Select another node, or start it later.", on_host="Start it later.")
                 yield warning("will-not-start", problem.message, remedy)
     for problem in numa_problems(cluster, vm, vm.owner, starts=True):
         yield warning("will-not-start", problem.message, problem.remedy)

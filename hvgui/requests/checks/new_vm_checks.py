@@ -187,7 +187,8 @@ def owner_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
             "no-such-node", f"Node {machine.owner}, the owner of {machine.name}, wasn't found in this cluster."
         )
     elif not node.is_up:
-        yield Problem("node-down", f"{node.name} is {node.state_text}.", "Select another node, or bring it up first.")
+        remedy = cluster.wording("Select another node, or bring it up first.", on_host="Bring it up first.")
+        yield Problem("node-down", f"{node.name} is {node.state_text}.", remedy)
 
 
 def _contradictions(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
@@ -281,7 +282,11 @@ def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
         f"All {len(pool)} MAC addresses of {node} ({mac_text(pool.start)} to {mac_text(pool.stop - 1)}) are in "
         f"use, and {machine.name} needs {wanted} (event 12565: Attempt to access invalid address)."
     )
-    return Problem("no-mac", text, "Select another node, or assign static addresses to the adapters.")
+    remedy = cluster.wording(
+        "Select another node, or assign static addresses to the adapters.",
+        on_host="Assign static addresses to the adapters.",
+    )
+    return Problem("no-mac", text, remedy)
 
 
 # Storage
@@ -344,7 +349,8 @@ def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
 def no_way(cluster: Cluster, node: NodeId, home: Home) -> Problem:
     """Return the problem reported when a node can't access a location."""
     text = f"{cluster.nodes[node].name} can't access {home_name(cluster, *home)}."
-    return Problem("no-way", text, "Select another node or another location.")
+    remedy = cluster.wording("Select another node or another location.", on_host="Select another location.")
+    return Problem("no-way", text, remedy)
 
 
 def is_unused(cluster: Cluster, lun: LunId) -> bool:

@@ -25,19 +25,22 @@ def numa_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, starts: b
     largest = largest_numa_node(node)
     if exceeds_numa_processors(cluster, node, vm.vcpus):
         is_read = any(numa_node.logical_processors for numa_node in node.numa_nodes)
-        return (_problem(vm, node, f"{vm.vcpus} processors", str(largest.logical_processors), is_certain=is_read),)
+        offered = str(largest.logical_processors)
+        return (_problem(cluster, vm, node, f"{vm.vcpus} processors", offered, is_certain=is_read),)
     if exceeds_numa_memory(node, vm.memory_bytes):
         offered, needed = format_compared_bytes(largest.memory_bytes, vm.memory_bytes)
         is_certain = starts and vm.memory.settings.dynamic and bool(node.numa_nodes)
-        return (_problem(vm, node, needed, offered, is_certain=is_certain),)
+        return (_problem(cluster, vm, node, needed, offered, is_certain=is_certain),)
     return ()
 
 
-def _problem(vm: VirtualMachine, node: Node, needed: str, offered: str, *, is_certain: bool) -> Problem:
+def _problem(
+    cluster: Cluster, vm: VirtualMachine, node: Node, needed: str, offered: str, *, is_certain: bool
+) -> Problem:
     if not node.numa_nodes:
         offered = f"an estimated {offered}"
     why = f"with {needed} on {node.name}, where NUMA spanning is off and a NUMA node has {offered}"
-    remedy = "Allow NUMA spanning there, or select another node."
+    remedy = cluster.wording("Allow NUMA spanning there, or select another node.", on_host="Allow NUMA spanning there.")
     if is_certain:
         return Problem(NUMA, f"{vm.name} can't run {why}.", remedy)
     return warning(NUMA, f"{vm.name} may not run {why}.", remedy)

@@ -21,7 +21,6 @@ from hvgui.cluster.rules.storage.volume_space import (
     reserved_bytes,
     room_limit,
 )
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.core.lack_of_room import LackOfSpace
 from hvgui.requests.core.needs import gap_of_vm, unread_warning
@@ -29,7 +28,6 @@ from hvgui.requests.core.problems import NOT_READ, Problem, warning
 
 FILES_NOT_READ = "files-not-read"
 SELECT_ANOTHER = "Look that up first, or select another location."
-READ_AGAIN = "Look that up first, or read the cluster again."
 
 
 class Shortage(NamedTuple):
@@ -82,12 +80,16 @@ def shortage(cluster: Cluster, place: StoragePlace, needed_bytes: int, taken_byt
     return lack if lack.missing_bytes > 0 else None
 
 
+def read_again(cluster: Cluster) -> str:
+    """Return the remedy for a size that wasn't read."""
+    return f"Look that up first, or read the {cluster.noun} again."
+
+
 def unread_space_warnings(
     cluster: Cluster, place: StoragePlace, needed_bytes: int, question: str, remedy: str = SELECT_ANOTHER
 ) -> Iterator[Problem]:
     """Warn if a write only fits by a guess. `question` follows `it isn't known whether`."""
     name = place.name_in_sentence(cluster)
-    remedy = in_host_terms(remedy, is_standalone=cluster.is_standalone)
     volumes = () if place.volume is None else (place.volume,)
     gaps = [FactGap(Topic.VOLUME_SPACE, GapCause.MISSING, volumes=volumes)] if volumes else []
     if _outgrows_assumed_size(cluster, place, needed_bytes):
@@ -101,14 +103,14 @@ def unread_space_warnings(
 def unread_growth_warnings(cluster: Cluster, disks: Iterable[VirtualDisk], needed_bytes: int = 0) -> Iterator[Problem]:
     """Warn of each place of these disks in which it isn't known how far files can grow."""
     for place in places_of(cluster, disks):
-        yield from unread_space_warnings(cluster, place, needed_bytes, "files can grow there", READ_AGAIN)
+        yield from unread_space_warnings(cluster, place, needed_bytes, "files can grow there", read_again(cluster))
 
 
 def unread_memory_file_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Warn if it isn't known whether a VM that starts has room for its memory file."""
     place = memory_file_place(cluster, vm)
     if place is not None and growth_at_start(cluster.profile, vm) > 0:
-        yield from unread_space_warnings(cluster, place, 0, f"the memory file of {vm.name} fits", READ_AGAIN)
+        yield from unread_space_warnings(cluster, place, 0, f"the memory file of {vm.name} fits", read_again(cluster))
 
 
 def unread_file_size_warnings(cluster: Cluster, vm: VirtualMachine, work: str) -> Iterator[Problem]:
@@ -117,8 +119,7 @@ def unread_file_size_warnings(cluster: Cluster, vm: VirtualMachine, work: str) -
         max_bytes = max_files_bytes(cluster, vm)
         amount = "more space and time" if max_bytes is None else f"up to {format_bytes(max_bytes)}"
         text = f"The size of a disk file of {vm.name} wasn't read, so {work} can take {amount}."
-        remedy = in_host_terms(READ_AGAIN, is_standalone=cluster.is_standalone)
-        yield unread_warning(text, remedy, gap_of_vm(Topic.DISK_SIZES, vm), code=FILES_NOT_READ)
+        yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm), code=FILES_NOT_READ)
 
 
 def unread_disks_warnings(

@@ -19,7 +19,6 @@ from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.vms.guests import system_of
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
@@ -44,15 +43,12 @@ def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         return (Problem("replica", text, "Start a copy of it instead."),)
     node = cluster.nodes[vm.owner]
     if not node.is_up:
-        return (
-            Problem(
-                "node-down",
-                f"{node.name}, the owner of {vm.name}, is {node.state_text}.",
-                "Move the virtual machine to another node, or bring the node up.",
-            ),
+        remedy = cluster.wording(
+            "Move the virtual machine to another node, or bring the node up.", on_host="Bring the host up."
         )
+        return (Problem("node-down", f"{node.name}, the owner of {vm.name}, is {node.state_text}.", remedy),)
     return (
-        *virtualisation_problems(node, vm),
+        *virtualisation_problems(node, vm, is_standalone=cluster.is_standalone),
         *switch_problems(cluster, vm, node.id),
         *dvd_problems(cluster, vm, node.id),
         *local_file_problems(cluster, vm, node.id),
@@ -77,12 +73,15 @@ def small_node_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Proble
         yield warning("too-few-processors", text, f"Give it up to {vcpu_limit}, so that every node can host it.")
 
 
-def virtualisation_problems(node: Node, vm: VirtualMachine) -> tuple[Problem, ...]:
+def virtualisation_problems(node: Node, vm: VirtualMachine, *, is_standalone: bool = False) -> tuple[Problem, ...]:
     """Check that Hyper-V can run VMs on the node."""
     if node.hardware_virtualisation:
         return ()
     text = f"{vm.name} can't run on {node.name} because the node has no hardware virtualization."
-    return (Problem("no-virtualisation", text, "Select another node, or replace the processors of this one."),)
+    remedy = "Select another node, or replace the processors of this one."
+    if is_standalone:
+        remedy = "Replace the processors."
+    return (Problem("no-virtualisation", text, remedy),)
 
 
 def switch_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -91,7 +90,7 @@ def switch_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     problems = []
     for name in lacking_switches(cluster, vm, to):
         text = f"{node} has no virtual switch named {name}, which {vm.name} uses."
-        remedy = in_host_terms("Add the switch there, or select another node.", is_standalone=cluster.is_standalone)
+        remedy = cluster.wording("Add the switch there, or select another node.", on_host="Add the switch there.")
         problems.append(Problem("no-switch", text, remedy))
     if problems or to == vm.owner:
         return tuple(problems)
@@ -306,7 +305,7 @@ def joint_reserve_problems(cluster: Cluster, vms: Sequence[VirtualMachine], node
         f"{list_names(names)} {plural(len(names), 'reserves', 'reserve')} {wanted / 100:g} processors, but others have "
         f"already reserved {reserved / 100:g} of {logical} on {cluster.nodes[node].name}."
     )
-    remedy = in_host_terms("Lower one of the reserves, or select another node.", is_standalone=cluster.is_standalone)
+    remedy = cluster.wording("Lower one of the reserves, or select another node.", on_host="Lower one of the reserves.")
     return (Problem("reserves", text, remedy),)
 
 

@@ -127,6 +127,7 @@ ADD_DISK: JobConditions[AddDisks] = JobConditions(
             Handling.CANNOT_KNOW,
             "On a share, give the accounts of all nodes full control, and set up delegation.",
             codes=("file-rights",),
+            on_host="The host and the VM have the right to use the file",
         ),
         Condition(
             "D11",

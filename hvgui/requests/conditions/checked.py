@@ -12,7 +12,6 @@ from typing import Any
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Detail, GroupedDetail
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.requests.conditions.add_disk import ADD_DISK
 from hvgui.requests.conditions.checkpoint import CHECKPOINT
 from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobConditions
@@ -90,7 +89,7 @@ def _job_of(request: Request) -> JobConditions[Any] | None:
 
 
 def _on_host(condition: Condition[Any]) -> Condition[Any]:
-    return dataclasses.replace(condition, holds=in_host_terms(condition.holds, is_standalone=True))
+    return dataclasses.replace(condition, holds=condition.on_host or condition.holds)
 
 
 def check_conditions(cluster: Cluster, request: Request, problems: Sequence[Problem]) -> list[CheckedCondition]:

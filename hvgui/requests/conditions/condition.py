@@ -63,6 +63,8 @@ class Condition(Generic[R]):
     fix: Callable[[Cluster, R, Problem], Fix | None] | None = None
     needs_cluster: bool = False
     """Whether only a failover cluster has it. A standalone host doesn't list it."""
+    on_host: str = ""
+    """What must hold on a standalone host, if `holds` speaks of nodes."""
 
     def covers(self, problem: Problem) -> bool:
         """Return whether a problem says that it doesn't hold."""

@@ -95,6 +95,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "Select another node, or create a new VM with the disks.",
         codes=("vm-version", "old-vm-version"),
         fix=_use_another_node,
+        on_host="The host supports the configuration version",
     ),
     Condition(
         "I2",
@@ -103,6 +104,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "Select a network for each adapter, or another node.",
         codes=("no-switch", "missing-switch"),
         fix=_use_another_node,
+        on_host="The host has the virtual switches",
     ),
     Condition(
         "I3",
@@ -118,6 +120,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "Select a larger node, or fewer processors.",
         codes=("too-few-processors", "node-too-small", "will-not-start"),
         fix=_fix_node_size,
+        on_host="The host has enough processors and memory, also for the checkpoints",
     ),
     Condition(
         "I5",
@@ -151,6 +154,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "Import its certificates with their private keys on all nodes.",
         codes=("no-tpm-certificates",),
         applies=_can_have_tpm,
+        on_host="The host can unlock a virtual TPM",
     ),
     Condition(
         "I9",
@@ -181,6 +185,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "Export the VM to a Cluster Shared Volume first.",
         codes=("foreign-format", "new-id-in-place", "disks-elsewhere"),
         applies=lambda _cluster, request: isinstance(request, ImportVm),
+        on_host="The host can read the right export, and no VM uses its files",
     ),
     Condition(
         "I12",

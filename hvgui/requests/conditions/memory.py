@@ -164,6 +164,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "Lower maximums, or move VMs to other nodes.",
         codes=("unmet-demand",),
         applies=_is_dynamic,
+        on_host="The host can meet the demands of all its VMs",
     ),
     Condition(
         "Y10",

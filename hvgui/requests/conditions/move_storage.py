@@ -30,6 +30,7 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
             Handling.REFUSES,
             "Restore its path, or select another location.",
             codes=("node-down", "no-way", "no-path", "volume-away", "vm-without-storage"),
+            on_host="The host can access the old and the new location",
         ),
         Condition(
             "S4",
@@ -76,6 +77,7 @@ MOVE_STORAGE: JobConditions[MoveStorage] = JobConditions(
             Handling.WARNS,
             "Wait. It starts when another one has ended.",
             codes=("will-wait",),
+            on_host="The host can take another storage migration",
         ),
     ),
     lists_other_problems=True,

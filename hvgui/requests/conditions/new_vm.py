@@ -52,6 +52,7 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
             Handling.REFUSES,
             "Select another node.",
             codes=("node-down",),
+            on_host="The host is up",
         ),
         Condition(
             "N4",
@@ -60,6 +61,7 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
             "Select another network or node.",
             codes=("no-switch", "no-network", "switch-stays-inside", "switch-not-read"),
             applies=_has_network,
+            on_host="The host has the virtual switch",
         ),
         Condition(
             "N5",
@@ -79,6 +81,7 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
                 "file-system-errors",
             ),
             applies=_has_disk,
+            on_host="The host can access the storage, which shows no fault",
         ),
         Condition(
             "N6",
@@ -95,6 +98,7 @@ NEW_VM: JobConditions[NewVm] = JobConditions(
             "Select another node, or give it less.",
             codes=("memory", "will-not-start", "too-few-processors", "too-many-vcpus", "reserves", "gives-way"),
             applies=_starts,
+            on_host="The host has enough memory and processors to start it",
         ),
     ),
     lists_other_problems=True,

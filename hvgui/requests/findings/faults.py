@@ -16,7 +16,6 @@ from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, s
 from hvgui.cluster.rules.health.check import Each, FaultRule, volume_of
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.storage.node_drives import with_present_drives
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.requests.findings.parts import key_of, of_cluster, of_node, of_pool, of_vms, of_volume
@@ -81,7 +80,7 @@ def _finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding
     vms_affected = len(vms)
     if rule.exposes_vms:
         vms_affected += sum(cluster.vms[vm].is_running for node in nodes for vm in cluster.vms_on(node.id))
-    words = _words(rule, faults, who, parts)
+    words = _words(cluster, rule, faults, who, parts)
     details = [line for fault in faults for line in rule.details(cluster, fault)] if rule.details else []
     name = _cause_name(cluster, rule, first)
     title, consequence, advice = _texts(cluster, rule)
@@ -105,13 +104,17 @@ def _texts(cluster: Cluster, rule: FaultRule) -> list[str]:
     usual = [rule.title, rule.consequence, rule.advice]
     if not cluster.is_standalone:
         return usual
-    return [own or in_host_terms(text, is_standalone=True) for own, text in zip(rule.on_host, usual, strict=True)]
+    return [own or text for own, text in zip(rule.on_host, usual, strict=True)]
 
 
-def _words(rule: FaultRule, faults: Sequence[ReportedFault], who: list[str], parts: list[str]) -> dict[str, object]:
+def _words(
+    cluster: Cluster, rule: FaultRule, faults: Sequence[ReportedFault], who: list[str], parts: list[str]
+) -> dict[str, object]:
     """Return the values for the texts of a finding."""
     fault = min(faults, key=lambda fault: fault.amount) if rule.unit else faults[0]
     return {
+        "cluster": cluster.noun,
+        "events": cluster.wording("Cluster Events", on_host="Events"),
         "who": list_names(who),
         "has": plural(len(who), "has", "have"),
         "is": plural(len(who), "is", "are"),

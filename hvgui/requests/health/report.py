@@ -20,7 +20,6 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.catalogue import check_of
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.request import Request
 
@@ -269,10 +268,11 @@ class HealthReport(msgspec.Struct, frozen=True):
         if gone:
             state = "gone or milder" if any(finding.is_milder for finding in gone) else "gone"
             verb = plural(len(gone), "is", "are")
-            sentences.append(f"{_findings_text(gone)} {verb} {state} only in the lab, not in the real cluster.")
+            noun = "host" if self.is_standalone else "cluster"
+            sentences.append(f"{_findings_text(gone)} {verb} {state} only in the lab, not in the real {noun}.")
         if later:
             sentences.append(f"A later reading has {_findings_text(later)} that the lab doesn't have.")
-        return in_host_terms(" ".join(sentences), is_standalone=self.is_standalone)
+        return " ".join(sentences)
 
     @property
     def caveat(self) -> str:

@@ -49,7 +49,7 @@ from hvgui.requests.checks.needed_files import (
     user_names,
 )
 from hvgui.requests.checks.new_vm_checks import first_start_warnings, is_unused, machine_problems, next_id
-from hvgui.requests.checks.space_checks import READ_AGAIN
+from hvgui.requests.checks.space_checks import read_again
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.asked_folders import with_folders_asked
 from hvgui.requests.core.azure_arc import ArcLimit
@@ -469,7 +469,7 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
         yield from whole_merge_warnings(cluster, vm, by_id(vm.snapshots), remedy)
         if is_merge_unread(cluster, vm):
             text = f"The size of a {checkpoint} file of {vm.name} wasn't read, so its merge may not fit."
-            yield unread_warning(text, READ_AGAIN, gap_of_vm(Topic.DISK_SIZES, vm), cause="no-room")
+            yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm), cause="no-room")
 
     def _needed_file_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         # Hyper-V merges the checkpoints of a VM that it deletes, also if the files are kept.

@@ -33,7 +33,7 @@ from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.space_checks import (
-    READ_AGAIN,
+    read_again,
     reserve_warnings,
     shortage,
     unread_space_warnings,
@@ -117,7 +117,10 @@ def state_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     node = cluster.nodes[vm.owner]
     if not node.is_up:
         text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
-        return Problem("node-down", text, "Bring the node up, or move the virtual machine to another node.")
+        remedy = cluster.wording(
+            "Bring the node up, or move the virtual machine to another node.", on_host="Bring the host up."
+        )
+        return Problem("node-down", text, remedy)
     for disk in (*merging.lower.disks, *(upper for upper, _ in merging.pairs)):
         if not disk_access(cluster, vm.owner, disk).is_there:
             text = f"{node.name} can't access {disk.name} of {vm.name}."
@@ -142,7 +145,7 @@ def room_warnings(cluster: Cluster, merging: Merging) -> Iterator[Problem]:
     for place, needed_bytes in merging.growth_by_place(cluster).items():
         yield from reserve_warnings(cluster, place, needed_bytes)
         if needed_bytes:
-            yield from unread_space_warnings(cluster, place, needed_bytes, "the merge fits", READ_AGAIN)
+            yield from unread_space_warnings(cluster, place, needed_bytes, "the merge fits", read_again(cluster))
 
 
 def merged_chains(vm: VirtualMachine, deleted_ids: Collection[int]) -> list[list[VirtualDisk]]:
@@ -206,7 +209,7 @@ def whole_merge_warnings(
             # Health and a merge's own check have the estimate.
             yield warning("merge-needs-room", f"{text} It needs less where new data replaces old data.", remedy)
         else:
-            yield from unread_space_warnings(cluster, place, needed_bytes, "the merge fits", READ_AGAIN)
+            yield from unread_space_warnings(cluster, place, needed_bytes, "the merge fits", read_again(cluster))
 
 
 def why_pending(cluster: Cluster, vm: VirtualMachine) -> Problem | None:

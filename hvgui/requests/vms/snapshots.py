@@ -48,7 +48,7 @@ from hvgui.requests.checks.equipment import fibre_checkpoint_warnings, fibre_rol
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.space_checks import (
-    READ_AGAIN,
+    read_again,
     reserve_warnings,
     shortage,
     unread_growth_warnings,
@@ -283,7 +283,10 @@ def _access_problems(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualD
     node = cluster.nodes[vm.owner]
     if not node.is_up:
         text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
-        yield Problem("node-down", text, "Bring the node up, or move the virtual machine to another node.")
+        remedy = cluster.wording(
+            "Bring the node up, or move the virtual machine to another node.", on_host="Bring the host up."
+        )
+        yield Problem("node-down", text, remedy)
         return
     unreachable = [disk.name for disk in disks if not disk_access(cluster, vm.owner, disk).is_there]
     if unreachable:
@@ -335,7 +338,7 @@ def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
     if any(source_of(cluster, Input.DISK_SIZES, disk).is_guess for disk in vm.disks):
         checkpoint = in_terms_of(cluster.profile, "snapshot")
         text = f"The size of a disk of {vm.name} wasn't read, so it isn't known how large its {checkpoint} can grow."
-        yield unread_warning(text, READ_AGAIN, gap_of_vm(Topic.DISK_SIZES, vm))
+        yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.DISK_SIZES, vm))
 
 
 def _other_place_warnings(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -453,7 +456,7 @@ def _changed_hardware_warnings(cluster: Cluster, vm: VirtualMachine, snapshot: S
     loose = [disk.name for disk in added_since(vm) if disk.path not in held]
     if loose and not held and snapshot.created and is_imported(cluster):
         text = f"The disks of '{snapshot.name}' weren't read, so it isn't known which ones {vm.name} keeps."
-        yield unread_warning(text, READ_AGAIN, gap_of_vm(Topic.CHECKPOINTS, vm))
+        yield unread_warning(text, read_again(cluster), gap_of_vm(Topic.CHECKPOINTS, vm))
     elif loose:
         text = (
             f"'{snapshot.name}' doesn't include {', '.join(loose[:3])}, so these disks will be removed from {vm.name}."

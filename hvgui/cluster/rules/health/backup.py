@@ -32,7 +32,7 @@ CHECKS = (
                 BadState.CHECKPOINT_ERRORS,
                 "The last checkpoint of {who} has failed",
                 "None is known to have succeeded since. The next one can fail too, and so can a backup.",
-                "Read what Windows says under What happened in Cluster Events.",
+                "Read what Windows says under What happened in {events}.",
                 Urgency.SOON,
                 details=logged_lines,
             ),

@@ -86,7 +86,8 @@ class FaultRule(NamedTuple):
     """How faults of one kind, read from a real cluster and not simulated, become findings.
 
     The three texts can have `{who}` (the nodes and VMs), `{is}` and `{has}` to agree with that, `{parts}`, `{value}`,
-    `{count}`, and the fields of the first fault, such as `{fault.state}`.
+    `{count}`, and the fields of the first fault, such as `{fault.state}`. On a standalone host, `{cluster}` is "host",
+    and `{events}` is "Events" instead of "Cluster Events".
     """
 
     state: BadState

@@ -119,7 +119,7 @@ CHECKS = (
             FaultRule(
                 BadState.ADAPTER_DISCONNECTED,
                 "A network adapter of {who} isn't connected",
-                "It has a virtual switch, but had no connection when the cluster was read.",
+                "It has a virtual switch, but had no connection when the {cluster} was read.",
                 "Connect the adapter to its switch again.",
                 each=Each.FAULT,
                 applies=lambda cluster, fault: is_vm_running(cluster, fault) and has_an_adapter(cluster, fault),
@@ -198,7 +198,7 @@ CHECKS = (
                 BadState.MIGRATION_FAILED,
                 "The last live migration of {who} has failed",
                 "{value} The next one can fail in the same way.",
-                "Find the cause under What happened in Cluster Events, and test with Compare-VM.",
+                "Find the cause under What happened in {events}, and test with Compare-VM.",
                 Urgency.IN_MAINTENANCE,
                 value=_cause_of_failure,
                 details=logged_lines,
@@ -237,7 +237,7 @@ CHECKS = (
             FaultRule(
                 BadState.ROLE_LOCKED,
                 "{who} {is} locked from moving",
-                "The lab ignores the lock, so it isn't known whether the real cluster allows a move or a drain.",
+                "The lab ignores the lock, so it isn't known whether the real {cluster} allows a move or a drain.",
                 "Find out what has set the role's LockedFromMoving, and clear it before maintenance.",
                 Urgency.IN_MAINTENANCE,
                 applies=has_its_role,
@@ -259,7 +259,7 @@ CHECKS = (
                 BadState.VM_BUSY,
                 "{who} {is} busy with a backup, a checkpoint or a merge",
                 "That's normal for a while. A VM can't move until it ends, so a drain waits or fails.",
-                "Check with Get-VM that the status has ended since the cluster was read.",
+                "Check with Get-VM that the status has ended since the {cluster} was read.",
                 Urgency.IN_MAINTENANCE,
                 severity=HealthSeverity.INFO,
                 on_host=HostTexts(

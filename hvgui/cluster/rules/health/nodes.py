@@ -168,7 +168,7 @@ CHECKS = (
             FaultRule(
                 BadState.CORE_GROUP,
                 "The cluster's core resources aren't all online",
-                "Their group was {fault.state} when the cluster was read: the cluster's name, its address or "
+                "Their group was {fault.state} when the {cluster} was read: the cluster's name, its address or "
                 "its witness is gone.",
                 "Find the resource under Cluster Core Resources in Failover Cluster Manager, and bring it online.",
                 each=Each.FAULT,
@@ -185,7 +185,7 @@ CHECKS = (
             FaultRule(
                 BadState.ROLE,
                 "The role {who} isn't online",
-                "Its state, or that of a resource, was {fault.state} when the cluster was read.",
+                "Its state, or that of a resource, was {fault.state} when the {cluster} was read.",
                 "Find the resource in Failover Cluster Manager, and bring it online.",
                 each=Each.FAULT,
                 applies=has_its_role,
@@ -407,7 +407,7 @@ CHECKS = (
                 BadState.NODE_REMOVED,
                 "{value}",
                 "That was in the week before the reading, and can happen again.",
-                "Look for event 1135 in Cluster Events, and check why the node restarted or missed its heartbeats.",
+                "Look for event 1135 in {events}, and check why the node restarted or missed its heartbeats.",
                 Urgency.SOON,
                 value=_title_of_lost_nodes,
                 # `amount` counts the VMs that have moved there since.
@@ -428,14 +428,14 @@ CHECKS = (
                 BadState.FAILURE_NOT_OVER,
                 "A failure in Windows' logs may not be over",
                 "{parts}. No event shows the end of that.",
-                "Look at the evidence under What happened in Cluster Events, and check that it works again.",
+                "Look at the evidence under What happened in {events}, and check that it works again.",
                 details=logged_lines,
             ),
             FaultRule(
                 BadState.UNPLACED_ERRORS,
                 "Windows logged {count} that hvgui can't place",
                 "That was in the day before the reading. Something may have failed that no other check sees.",
-                "Read what Windows says under What happened in Cluster Events.",
+                "Read what Windows says under What happened in {events}.",
                 Urgency.SOON,
                 unit="error",
                 details=logged_lines,
@@ -444,7 +444,7 @@ CHECKS = (
                 BadState.LOGGED_NOTES,
                 "Windows logged warnings or older errors",
                 "hvgui can't tell whether they still matter.",
-                "Read what Windows says under What happened in Cluster Events.",
+                "Read what Windows says under What happened in {events}.",
                 Urgency.SOMEDAY,
                 severity=HealthSeverity.INFO,
                 details=logged_lines,

@@ -30,7 +30,7 @@ CHECKS = (
             FaultRule(
                 BadState.VIRTUAL_DISK,
                 "The virtual disk {fault.name} isn't healthy",
-                "Its state was {fault.state} when the cluster was read, which its drives don't explain.",
+                "Its state was {fault.state} when the {cluster} was read, which its drives don't explain.",
                 "Run Get-VirtualDisk and Get-HealthFault on a node, and don't take out a node until it is healthy.",
                 each=Each.FAULT,
                 severity=_severity_of_state,
@@ -51,7 +51,7 @@ CHECKS = (
             FaultRule(
                 BadState.POOL,
                 "The storage pool isn't healthy",
-                "Its state was {fault.state} when the cluster was read, which its drives don't explain.",
+                "Its state was {fault.state} when the {cluster} was read, which its drives don't explain.",
                 "Run Get-StoragePool and Get-HealthFault on a node, and don't take out a node until it is healthy.",
                 each=Each.FAULT,
                 severity=_severity_of_state,

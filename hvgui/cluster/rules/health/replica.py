@@ -27,7 +27,7 @@ CHECKS = (
             FaultRule(
                 BadState.REPLICA_BROKER,
                 "{fault.name}, the Hyper-V Replica Broker, isn't online",
-                "It was {fault.state} when the cluster was read. Replication stops, at the latest when a VM moves.",
+                "It was {fault.state} when the {cluster} was read. Replication stops, at the latest when a VM moves.",
                 "Bring the role online in Failover Cluster Manager. If that fails, check its computer account.",
                 Urgency.SOON,
                 Each.FAULT,

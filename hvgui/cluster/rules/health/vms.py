@@ -56,9 +56,9 @@ CHECKS = (
         (
             FaultRule(
                 BadState.START_FAILED,
-                "{who} failed on the real cluster, and {has}n't started there since",
+                "{who} failed on the real {cluster}, and {has}n't started there since",
                 "The next start can fail too.",
-                "Find the cause under What happened in Cluster Events, and remove it before you start the VM.",
+                "Find the cause under What happened in {events}, and remove it before you start the VM.",
                 details=logged_lines,
             ),
         ),
@@ -160,7 +160,7 @@ CHECKS = (
             FaultRule(
                 BadState.VM_WITHOUT_STORAGE,
                 "{who} has lost its storage",
-                "Its state was {fault.state} when the cluster was read, so it won't start when it's needed.",
+                "Its state was {fault.state} when the {cluster} was read, so it won't start when it's needed.",
                 "Restore its files, or remove the VM.",
                 each=Each.FAULT,
                 fails_test=True,
@@ -249,7 +249,7 @@ CHECKS = (
             FaultRule(
                 BadState.GUEST_SILENT,
                 "The guest of {who} has stopped answering",
-                "Its heartbeat was lost when the cluster was read, so it may hang.",
+                "Its heartbeat was lost when the {cluster} was read, so it may hang.",
                 "Look at its console, and restart the guest or its heartbeat service.",
                 each=Each.FAULT,
                 applies=is_vm_running,
@@ -257,7 +257,7 @@ CHECKS = (
             FaultRule(
                 BadState.GUEST_APPLICATION,
                 "An application in {who} is in a critical state",
-                "Its guest reported that when the cluster was read.",
+                "Its guest reported that when the {cluster} was read.",
                 "Look at the monitored services in the guest.",
                 each=Each.FAULT,
                 applies=is_vm_running,

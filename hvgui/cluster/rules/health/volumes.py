@@ -156,7 +156,7 @@ CHECKS = (
             FaultRule(
                 BadState.VOLUME_PAUSED,
                 "{who} can't access {parts}",
-                "The volume was paused or unavailable there when the cluster was read, so VMs can't use it on "
+                "The volume was paused or unavailable there when the {cluster} was read, so VMs can't use it on "
                 "that node.",
                 "Run Get-ClusterSharedVolumeState again, and look for event 5120 in the node's System log.",
                 each=Each.NODE,
@@ -266,7 +266,7 @@ CHECKS = (
                 BadState.MERGE_FAILED,
                 "The last disk merge of {who} has failed",
                 "No event shows that it has finished since. The next checkpoint or merge can fail too.",
-                "Find the cause under What happened in Cluster Events, and check which files the VM runs on.",
+                "Find the cause under What happened in {events}, and check which files the VM runs on.",
                 Urgency.SOON,
                 details=logged_lines,
             ),

@@ -39,7 +39,6 @@ from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, has_i
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
 from hvgui.cluster.rules.storage.node_drives import with_present_drives
-from hvgui.cluster.values.host_terms import in_host_terms
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 
@@ -75,22 +74,20 @@ DERIVED_TOPICS = frozenset((*_NOTED_TOPICS, *FAULT_TOPICS, Topic.NUMA, Topic.POO
 _FAULTS_OF_SINGLE_VMS = (Topic.VM_FAULT, Topic.UNSHARED_DISKS, Topic.MISSING_PARENTS, Topic.UNMATCHED_TPMS)
 _FREE_MEMORY_TOPICS = (Topic.NODE, Topic.NODE_MEMORY, Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY)
 _WHOLE_KIND_PHRASES = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
-_READ_AGAIN = "Read the cluster again as an administrator of all nodes"
-_READ_HOST_AGAIN = "Read the host again as an administrator"
 _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
-    Topic.MISSING_PARENTS: "Restore the parent disk, and read the cluster again.",
+    Topic.MISSING_PARENTS: "Restore the parent disk, and read the {cluster} again.",
     Topic.UNMATCHED_TPMS: "Import the certificates with their keys on every node before the VM restarts.",
     Topic.TABLE_QUESTION: "Correct the VMs if the guess is wrong, and then confirm the table in Health.",
-    Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the cluster again.",
-    Topic.NODE_FAULT: "Fix the fault, and read the cluster again.",
+    Topic.LIVE_MIGRATION: "Turn on live migration in the node's Hyper-V settings, and read the {cluster} again.",
+    Topic.NODE_FAULT: "Fix the fault, and read the {cluster} again.",
     Topic.VM_FAULT: "Follow the advice in Health.",
     Topic.WITNESS_FAULT: "Move the witness to a server outside the cluster.",
-    Topic.PARTITION: "Repair the network, and read the cluster again.",
-    Topic.OTHER: "Read the cluster again.",
-    Topic.NUMA: "Allow NUMA spanning there and read the cluster again, or make the VM smaller.",
+    Topic.PARTITION: "Repair the network, and read the {cluster} again.",
+    Topic.OTHER: "Read the {cluster} again.",
+    Topic.NUMA: "Allow NUMA spanning there and read the {cluster} again, or make the VM smaller.",
     Topic.SETUP: "Validate the real cluster, or import its inventory.",
-    Topic.POOL: "Read the cluster again with the current collector, once its pool is healthy.",
+    Topic.POOL: "Read the {cluster} again with the current collector, once its pool is healthy.",
 }
 
 
@@ -333,10 +330,6 @@ def _is_entered(cluster: Cluster, entered_input: Input | None, subject: Subject)
 # Wording
 def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     """Return a clause that names the fact, such as `the quorum settings couldn't be read`."""
-    return in_host_terms(_gap_clause(cluster, gap), is_standalone=cluster.is_standalone)
-
-
-def _gap_clause(cluster: Cluster, gap: FactGap) -> str:
     names = _names(cluster, gap)
     if gap.cause in (GapCause.UNANSWERED, GapCause.PENDING):
         return _unanswered_clause(cluster, gap, names)
@@ -385,7 +378,7 @@ def _unanswered_clause(cluster: Cluster, gap: FactGap, names: str) -> str:
             return f"{names} doesn't answer"
         return f"{names} don't answer"
     if gap.topic is Topic.NODE_STATES:
-        return "the cluster doesn't answer"
+        return f"the {cluster.noun} doesn't answer"
     return f"hvgui hasn't read {gap_phrase(cluster, gap)} yet"
 
 
@@ -402,10 +395,14 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
     is_of_space = gap.topic is Topic.VOLUME_SPACE and gap.cause is GapCause.MISSING
     if is_of_space and names and not any(_has_guessed_size(cluster, volume) for volume in volumes):
         return f"the used space of {names}"
+    fact = rules.fact
+    if gap.topic is Topic.UNKNOWN_QUERY:
+        fact = cluster.wording(fact, on_host="a part of the host")
     if names:
-        return f"{rules.fact} of {names}"
-    phrase = rules.fact + _WHOLE_KIND_PHRASES.get(rules.about, "")
-    return in_host_terms(phrase, is_standalone=cluster.is_standalone)
+        return f"{fact} of {names}"
+    if rules.about is About.NODES and cluster.is_standalone:
+        return f"{fact} of the host"
+    return fact + _WHOLE_KIND_PHRASES.get(rules.about, "")
 
 
 def _has_guessed_size(cluster: Cluster, volume: Volume) -> bool:
@@ -427,28 +424,27 @@ def _remedy_while_following(cluster: Cluster, gap: FactGap) -> str:
 
 def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     """Return a sentence on how to read or enter the fact."""
-    return in_host_terms(_gap_remedy(cluster, gap), is_standalone=cluster.is_standalone)
-
-
-def _gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     if gap.cause in (GapCause.UNANSWERED, GapCause.PENDING):
         return _remedy_while_following(cluster, gap)
+    if gap.topic is Topic.UNMATCHED_TPMS and cluster.is_standalone:
+        return "Import the certificates with their keys before the VM restarts."
     if gap.topic in _REMEDIES:
-        return _REMEDIES[gap.topic]
+        return _REMEDIES[gap.topic].format(cluster=cluster.noun)
     if _is_of_table(cluster, gap):
         return "Enter the memory in the VM's settings."
-    whole = "host" if cluster.is_standalone else "cluster"
-    read = _READ_HOST_AGAIN if cluster.is_standalone else _READ_AGAIN
+    read = cluster.wording(
+        "Read the cluster again as an administrator of all nodes", on_host="Read the host again as an administrator"
+    )
     if gap.topic is Topic.UNKNOWN_QUERY and gap.notes and gap.barrier is None:
         return f"{gap.notes[0].removesuffix('.')}. {read}."
     if gap.cause is GapCause.NOT_ASKED:
-        read = f"Read the {whole} with the current collector"
+        read = f"Read the {cluster.noun} with the current collector"
     if gap.topic is Topic.HOST_RESERVE and gap.cause is GapCause.MISSING and cluster.is_standalone:
         read = "Read the host again, and let the collector measure its load"
     if gap.barrier is not None:
-        read = f"{cure_of(gap.barrier, is_standalone=cluster.is_standalone)} Then read the {whole} again"
+        read = f"{cure_of(gap.barrier, is_standalone=cluster.is_standalone)} Then read the {cluster.noun} again"
     if gap.cause is GapCause.UNCLEAR:
-        read = f"Read the {whole} again"
+        read = f"Read the {cluster.noun} again"
     if gap.cause is GapCause.UNCLEAR and gap.topic is Topic.PROCESSOR_MODELS:
         read = "Try a migration with Compare-VM"
     entry = TOPICS[gap.topic].entry
