@@ -64,7 +64,7 @@ class FollowedHost:
         self._last: Update | None = None
         self._sender = _WatchedSender()
         self._session = FollowedSession(PowerShellSource(THIS_COMPUTER), recording, listener=self._on_update)
-        self._session.on_trouble = print
+        self._session.board.on_trouble = print
         self._gate = ChangeGate(self._session, self._sender)
 
     def connect(self) -> None:

@@ -56,7 +56,7 @@ def _follow(cluster: CountedCluster, recording: Path) -> tuple[float, float, int
         say(f"all {VMS} VMs with their states: {tree_seconds:.1f} s")
         full_seconds = seconds_until(lambda _: session.follower.read_fully_ms and not session.following.progress_text)
         _report("a full reading", full_seconds, cluster)
-        session.post(lambda: session.read_vm("HV1", FIRST_VM))
+        session.thread.post(lambda: session.live.read_vm("HV1", FIRST_VM))
         follower = session.follower
         step_seconds = seconds_until(lambda _: follower.read_vm_ms("HV1", FIRST_VM) > follower.read_fully_ms)
         return tree_seconds, full_seconds, _report("a step's VM", step_seconds - full_seconds, cluster)

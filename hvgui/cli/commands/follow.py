@@ -176,7 +176,7 @@ class _Following:
         self._printed_progress = ""
         self._troubles: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._session = FollowedSession(source, recording, listener=self._on_update)
-        self._session.on_trouble = self._troubles.put
+        self._session.board.on_trouble = self._troubles.put
 
     def run(self, seconds: float, signals: list[int]) -> None:
         """Connect, and print until `seconds` after the first reading, or until `signals` has an entry."""

@@ -58,8 +58,6 @@ class ClusterSession(QuestionsOnCopies):
         """Called on the session's thread when there is something to `drain`. It must return at once."""
         self.on_skip_ended: Callable[[], object] = lambda: None
         """The same when a skip has reached its moment, which the user is waiting for."""
-        self.measured_work = MeasuredWork()
-        """What was measured on a followed cluster up to the shown moment. It's replaced before a frame is sent."""
         self._outbox = Outbox()
         self._arrangement = ""
 
@@ -67,6 +65,11 @@ class ClusterSession(QuestionsOnCopies):
     def following(self) -> FollowingStatus | None:
         """Return the status of the connection to a followed cluster. None: this is a lab."""
         return None
+
+    @property
+    def measured_work(self) -> MeasuredWork:
+        """Return what was measured on a followed cluster up to the shown moment. It changes before a frame is sent."""
+        return MeasuredWork()
 
     @abstractmethod
     def opening(self) -> Opening:

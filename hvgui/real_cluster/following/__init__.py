@@ -1,7 +1,7 @@
 """A followed cluster: turns its readings into what the window and the commands show.
 
-Begin with `follower.py`, which turns each reading into the cluster's state, tasks and events. `session.py` runs it on
-a thread, between a source of readings, a recording and the window. `past.py` shows earlier moments.
+Begin with `follower.py`, which turns each reading into the cluster's state, tasks and events. `session.py` joins the
+parts around it: `live_cluster.py` feeds it and records, `window_feed.py` sends frames, `past.py` shows earlier moments.
 
 A light reading is *completed* once `completing.py` has filled in the last known states of whatever didn't answer.
 *Work* is Hyper-V's jobs and the drains of nodes. A *happening* is an observed change, or the outcome of work.

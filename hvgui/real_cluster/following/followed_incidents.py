@@ -6,7 +6,7 @@ It's rebuilt from the changes of states and from Windows' logs, on a thread of i
 from __future__ import annotations
 
 import logging
-from concurrent.futures import Future, ThreadPoolExecutor, wait
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
@@ -102,11 +102,6 @@ class FollowedIncidents:
             return elapsed_ms >= self._logs_cooldown_ms
         # Even without new events, the logs now cover more time, which can close a gap.
         return elapsed_ms >= max(_QUIET_MS, _QUIET_LOGS_FACTOR * self._logs_cooldown_ms)
-
-    def wait_for_update(self) -> None:
-        """Wait until no rebuild is in progress."""
-        if self._future is not None:
-            wait((self._future,))
 
     def pop_result(self) -> WhatHappened | None:
         """Return the account if a rebuild has finished since the last call."""

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -18,6 +19,23 @@ from hvgui.lab.health.check import with_health
 from hvgui.lab.importing.ongoing_failure import NodeFate, with_ongoing_failure, with_running_timers, without_silence_of
 from hvgui.lab.incidents.imported_logs import with_logged_faults
 from hvgui.real_cluster.following.clock import with_first_day
+
+_T = TypeVar("_T")
+
+
+class MomentSimulation:
+    """Keeps the simulation of the last moment that was asked about. It belongs to the thread that answers questions."""
+
+    def __init__(self) -> None:
+        self._record: ClusterRecord | None = None
+        self._world: World | None = None
+
+    def answer(self, question: Callable[[World], _T], record: ClusterRecord, time_ns: int) -> _T:
+        """Ask about the simulation of a moment. The question mustn't change it."""
+        if self._world is None or self._record is not record:
+            self._world = world_of_moment(record, time_ns // NANOSECONDS)
+            self._record = record
+        return question(self._world)
 
 
 def world_of_moment(record: ClusterRecord, at_second: int) -> World:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.identity import ClusterIdentity
-from hvgui.exchange.recording.live_readings import FullReading
+from hvgui.exchange.recording.live_readings import FullReading, LogReading
 from hvgui.exchange.recording.own_file import own_file
 from hvgui.exchange.recording.recorder import Recorded, RecordingWriter
 from hvgui.exchange.recording.source import ReadingOrigin
@@ -77,6 +77,11 @@ class SessionRecorder:
         """Record a reading, a happening or a step."""
         if self._writer is not None:
             self._writer.add(recorded)
+
+    def add_logs(self, reading: LogReading) -> None:
+        """Record a reading of logs, unless it's empty."""
+        if reading.excerpts:
+            self.add(reading)
 
     def add_all(self, recorded: Iterable[Recorded]) -> None:
         """Record several in one commit."""

@@ -128,7 +128,7 @@ class ChangeGate:
 
     def stop_waiting(self, step_id: str) -> None:
         """Mark an open step as unknown, so that it no longer blocks others. Nothing is sent, and its script goes on."""
-        self._session.post(partial(self._journal.stop_waiting, step_id))
+        self._session.thread.post(partial(self._journal.stop_waiting, step_id))
 
     def _post(self, answer: Future[_T], work: Callable[[], None]) -> Future[_T]:
         self._unanswered.add(answer)
@@ -136,7 +136,7 @@ class ChangeGate:
         if self._is_closed:
             answer.cancel()
         else:
-            self._session.post(partial(_run_or_fail, answer, work))
+            self._session.thread.post(partial(_run_or_fail, answer, work))
         return answer
 
     def _close(self) -> None:
@@ -191,10 +191,14 @@ class ChangeGate:
         if not self._journal.has_earlier_steps:
             raise LabError("Nothing is sent while the earlier steps can't be read from the recording.")
 
+    def _now_ms(self) -> int:
+        return self._session.live.recording_clock.now_ms()
+
     def _age_ms(self, time_ms: int) -> int:
-        if self._session.has_clock_just_jumped:
+        now_ms = self._now_ms()  # Reading the clock is what detects a jump.
+        if self._session.live.recording_clock.has_just_jumped:
             return sys.maxsize
-        return abs(self._session.now_ms() - time_ms)
+        return abs(now_ms - time_ms)
 
     def _require_no_step_in_the_way(self, proposal: StepProposal, cluster: Cluster) -> None:
         for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
@@ -202,7 +206,7 @@ class ChangeGate:
             if earlier.is_open:
                 unsettled = f"Nothing was sent, because an earlier step isn't settled yet: {title}. {earlier.result}"
                 raise LabError(f"{unsettled} If it hangs, select Stop waiting in Steps carried out.")
-            if self._session.now_ms() - earlier.sent.time_ms <= SEND_WITHIN_MS:
+            if self._now_ms() - earlier.sent.time_ms <= SEND_WITHIN_MS:
                 raise LabError(f"Nothing was sent, because an earlier step may still begin: {title}. Wait two minutes.")
 
     # Proposing
@@ -211,13 +215,13 @@ class ChangeGate:
         self._unsent = None
         self._newest = query.answer
         last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
-        if self._session.is_in_past:
+        if self._session.window.is_in_past:
             raise LabError("Nothing is sent while the past is shown. Select Now first.")
         kind = kind_for(query.requests[0])
-        now = self._session.follower.clock.moment(self._session.now_ms())
+        now = self._session.follower.clock.moment(self._now_ms())
         query = query._replace(requests=tuple(kind.completed(request, cluster, now) for request in query.requests))
         if kind.is_forecast:
-            self._preparing.append((self._session.now_ms(), query))
+            self._preparing.append((self._now_ms(), query))
         else:
             self._finish_proposal(query, last, cluster, proposal_without_forecast(query.requests, cluster))
 
@@ -243,7 +247,7 @@ class ChangeGate:
             else:
                 _run_or_fail(answer, lambda: on_proposal(calculation.result()))
 
-        calculation.add_done_callback(lambda _: self._session.post(on_calculated))
+        calculation.add_done_callback(lambda _: self._session.thread.post(on_calculated))
 
     def _finish_proposal(self, query: _ProposalQuery, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
         """Answer a query with its finished proposal, and make that the one that can be sent, unless it's a preview."""
@@ -321,7 +325,7 @@ class ChangeGate:
 
     def _as_sent(self, proposal: StepProposal) -> SentStep:
         return SentStep(
-            self._session.now_ms(),
+            self._now_ms(),
             proposal.id,
             proposal.step.title,
             self.user,

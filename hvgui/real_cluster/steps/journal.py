@@ -63,12 +63,12 @@ class StepJournal:
         else:
             self._by_id[record.id] = self._by_id[record.id].after(record)
         self.steps = tuple(self._by_id.values())
-        return self._session.record_step(record)
+        return self._session.live.record_step(record)
 
     def _next_time_ms(self, step_id: str) -> int:
         # A step's records are read in the order of their times, and the clock can be set back.
         step = self._by_id[step_id]
-        return max(self._session.now_ms(), (step.end or step.sent).time_ms)
+        return max(self._session.live.recording_clock.now_ms(), (step.end or step.sent).time_ms)
 
     def _end(self, step: OpenStep, cause: StepCause) -> None:
         step_id = step.sent.id
@@ -89,7 +89,7 @@ class StepJournal:
 
         def pass_on(result: ScriptResult) -> None:
             self._results.put((step_id, result))
-            self._session.post(self.record_results)
+            self._session.thread.post(self.record_results)
 
         return pass_on
 
@@ -109,7 +109,7 @@ class StepJournal:
         if step is None:
             return
         step.result = result
-        step.quiet_from_ms = self._session.now_ms()
+        step.quiet_from_ms = self._session.live.recording_clock.now_ms()
         if result.end is ScriptEnd.LOST:
             self._end(step, StepCause.POWERSHELL_ENDED)
         elif result.end is ScriptEnd.REFUSED:
@@ -118,14 +118,14 @@ class StepJournal:
             if step.shows_in_settings:
                 self._ask_for_settings(step.sent.goal)
             elif step.sent.goal.is_of_node:
-                self._session.read_fully()
+                self._session.live.source.read_fully()
 
     # What the readings say
 
     def on_update(self, update: Update) -> None:
         """Check each open step against a light reading, and end those whose result is now known."""
         if not self.has_earlier_steps:
-            self._load_earlier_steps(self._session.recorded_steps())
+            self._load_earlier_steps(self._session.past.steps())
         open_steps = [step.sent for step in self._open.values()]
         for step in list(self._open.values()):
             if step.stopwatch is not None:
@@ -149,7 +149,7 @@ class StepJournal:
         return self._session.follower.read_vm_ms(self._present_node(goal), goal.vm, goal.name.strip())
 
     def _ask_for_settings(self, goal: StepGoal) -> None:
-        self._session.read_vm(self._present_node(goal), goal.vm, goal.name.strip())
+        self._session.live.read_vm(self._present_node(goal), goal.vm, goal.name.strip())
 
     def _present_node(self, goal: StepGoal) -> str:
         # The VM may have moved since its step was sent.
@@ -185,7 +185,7 @@ class StepJournal:
         self.record_results()
 
     def _reopen(self, known: CarriedStep) -> None:
-        step = OpenStep(known.sent, quiet_from_ms=self._session.now_ms())
+        step = OpenStep(known.sent, quiet_from_ms=self._session.live.recording_clock.now_ms())
         self._open[known.sent.id] = step
         step.has_lost_contact = known.end is not None and known.end.cause is StepCause.NO_ANSWER
         if known.answer is None:

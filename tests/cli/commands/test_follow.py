@@ -23,7 +23,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ConnectionTrouble, SourceMessage, TroubleKind
 from hvgui.lab.importing.recorded import read_recording
 from hvgui.real_cluster.following.follower import Update
-from hvgui.real_cluster.following.session import FollowedSession
+from hvgui.real_cluster.following.session_thread import SessionThread
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -50,7 +50,7 @@ def followed(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 
     def run(story: Story, *options: str) -> tuple[int, list[str], str]:
         source, last_ms = SteppedSource(SimulatedCluster(practice_record())), []
-        start, take, calculate = source.start, follow._Following._on_update, FollowedSession._calculate
+        start, take, calculate = source.start, follow._Following._on_update, SessionThread.calculate
 
         def tell(deliver: Callable[[SourceMessage], None]) -> None:
             start(deliver)
@@ -62,12 +62,12 @@ def followed(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
             if update.reading.time_ms >= last_ms[0]:
                 signal.raise_signal(signal.SIGTERM)
 
-        def calculate_at_once(session: FollowedSession, work: Callable[[], object]) -> Future[object]:
+        def calculate_at_once(thread: SessionThread, work: Callable[[], object]) -> Future[object]:
             """The story's readings come without a pause, and would overtake a forecast."""
-            wait([result := calculate(session, work)])
+            wait([result := calculate(thread, work)])
             return result
 
-        monkeypatch.setattr(FollowedSession, "_calculate", calculate_at_once)
+        monkeypatch.setattr(SessionThread, "calculate", calculate_at_once)
         monkeypatch.setattr(source, "start", tell)
         monkeypatch.setattr(follow, "_source", lambda _: source)
         monkeypatch.setattr(follow, "_POLL_SECONDS", 0.01)

@@ -13,7 +13,7 @@ from hvgui.gui.shell.following.connecting import follow_practice_cluster
 def _recorded(session, step):
     """Only the session's own thread may write to its recording."""
     answer = Future()
-    session.post(lambda: answer.set_result(session.record_step(step)))
+    session.thread.post(lambda: answer.set_result(session.live.record_step(step)))
     return answer.result(60)
 
 
@@ -22,7 +22,9 @@ def test_practice_cluster_says_that_it_has_started_over_if_steps_were_carried_ou
     notices = []
     for number in "12":
         session, _ = follow_practice_cluster(lambda _: None)
-        step = SentStep(session.now_ms(), number, "Start APP01", "me", StepGoal(RealStepKind.START, "HV01"), "")
+        step = SentStep(
+            session.live.recording_clock.now_ms(), number, "Start APP01", "me", StepGoal(RealStepKind.START, "HV01"), ""
+        )
         notices.append(session.notice)
         assert _recorded(session, step) == ""
         session.close()

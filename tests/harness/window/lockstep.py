@@ -286,7 +286,7 @@ class LockstepBot(QtBot):
         if bridge.following is None:
             return bridge.session._loop.is_settled(while_replaying=self.watches_replays)
         # A followed session without a thread takes its readings here.
-        return bridge.session._thread is not None or not bridge.session.work()
+        return not bridge.session.thread.is_stepped or not bridge.session.work()
 
     def _catch_up(self, patience: Patience) -> None:
         for _ in range(_MAX_EXCHANGES):

@@ -48,7 +48,7 @@ class Watcher:
         return replace(account, parts=tuple(replace(part, cause=cause or part.cause) for part in account.parts))
 
     def _asked(self, account):
-        question = ReplayQuestion(account or self.outage(), self.session._present_ns())
+        question = ReplayQuestion(account or self.outage(), self.session.present.now_ns())
         return self.session._before_outage(question).result(), lambda _: None, question
 
     def advice(self, account=None):
@@ -109,7 +109,7 @@ def test_an_opened_recording_is_replayed_and_stays_as_it_is(watch):
 @pytest.mark.thorough
 def test_the_cluster_in_a_gap_isnt_known(watch):
     watcher = watch(SimulatedCluster(cluster_with(*USUAL, wait_seconds=0))).do(10)
-    in_gap_ns = watcher.session._present_ns() + 600 * 10**9
+    in_gap_ns = watcher.session.present.now_ns() + 600 * 10**9
     watcher.source.simulated.advance(3600)
     watcher.do(20, CrashNode(1), 100)
     for began_ns in (in_gap_ns, -1):

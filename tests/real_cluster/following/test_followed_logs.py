@@ -65,7 +65,7 @@ def test_second_visit_reads_on_where_the_recording_ends(cluster, tmp_path) -> No
     again = ScriptedCluster(cluster.simulated)
     again.wmi.events[SYSTEM] = [LOST, LOST_AGAIN]
     with followed(again, path) as session:
-        known = set(session.logs.excerpts())
+        known = set(session.present.logs.excerpts())
     assert delivered(again) == [LOST_AGAIN]
     (excerpt,) = (excerpt for excerpt in known if excerpt.events)
     assert (excerpt.events, excerpt.clock_ahead_ms, len(known)) == ((LOST, LOST_AGAIN), -60_000, 12)

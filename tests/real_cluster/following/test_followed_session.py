@@ -9,7 +9,8 @@ from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.lab.health.check import check_health
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
-from hvgui.real_cluster.following.session import LOST_AFTER_MS, FollowedSession
+from hvgui.real_cluster.following.contact import LOST_AFTER_MS
+from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -45,7 +46,7 @@ class Followed:
 
     def wait_for(self, answer):
         # The recording is read on a thread, in the order of the questions.
-        self.session.recorded(0, 0).result()
+        self.session.past.span(0, 0).result()
         self.take()
         return answer.result(0)
 
@@ -134,7 +135,7 @@ def test_the_verdict_is_unknown_while_a_node_or_the_connection_is_silent(followe
     lost_ns = followed.time_ns
     followed.read(seconds=600)
     assert followed.session.following.is_connected
-    ((from_ns, to_ns),) = followed.session.recorded(0, followed.time_ns).result().gaps_ns
+    ((from_ns, to_ns),) = followed.session.past.span(0, followed.time_ns).result().gaps_ns
     assert from_ns < lost_ns < to_ns
 
 

@@ -197,7 +197,7 @@ def test_results_calibrate_later_forecasts_and_are_kept(follow, tmp_path):
     learned = followed.record
     assert calibrated(learned).profile == learned.profile
     assert followed.session.record_for_lab().result().profile == learned.profile
-    followed.session.read_fully()
+    followed.session.source.read_fully()
     followed.read()
     followed.session.close()
     restarted = follow(tmp_path / "practice.hvrec", followed.simulated)
@@ -211,7 +211,7 @@ def test_without_a_recording_a_full_reading_keeps_the_results(follow):
     followed = follow()
     followed.migrate("DC01")
     followed.finish(10)
-    followed.session.read_fully()
+    followed.session.source.read_fully()
     followed.read()
     assert followed.source.full_readings == 2
     assert len(followed.record.past_migrations.migrations) == 1

@@ -148,8 +148,8 @@ def test_steps_vm_is_read_alone_and_an_older_full_reading_does_not_undo_it(conne
     followed.real.hand_over_node("HV03")
     assert followed.startup_bytes_after(1) == 4 * GIB
     assert followed.real.simulated.apply(MORE_MEMORY).accepted
-    changed_ms = followed.session.now_ms()
-    followed.session.read_vm("HV03", name="TEST")
+    changed_ms = followed.session.live.recording_clock.now_ms()
+    followed.session.live.read_vm("HV03", name="TEST")
     assert followed.startup_bytes_after(1) == 6 * GIB
     assert followed.real.collected[-1][2].only_vms == (TEST.guid.lower(),)
     followed.real.hand_over_all()
@@ -161,7 +161,7 @@ def test_steps_vm_is_read_alone_and_an_older_full_reading_does_not_undo_it(conne
 def test_vm_that_its_node_no_longer_has_is_left_to_a_full_reading(connect) -> None:
     followed = connect(is_slow=False)
     followed.read()
-    followed.session.read_vm("HV01", TEST.guid.lower())
+    followed.session.live.read_vm("HV01", TEST.guid.lower())
     followed.read()
     follower = followed.session.follower
     assert follower.read_vm_ms("HV01", TEST.guid.lower()) == follower.read_fully_ms
@@ -184,7 +184,7 @@ def test_later_reading_that_stalls_delivers_the_nodes_that_have_answered(connect
     followed.read(7)
     assert followed.real.simulated.apply(MORE_MEMORY).accepted
     followed.real.is_slow = True
-    followed.session.read_fully()
+    followed.session.source.read_fully()
     followed.read()
     followed.real.hand_over_cluster()
     followed.real.hand_over_node("HV03")
@@ -199,7 +199,7 @@ def test_failure_of_the_collector_is_told_until_it_succeeds(connect, monkeypatch
     followed.read()
     with monkeypatch.context() as patched:
         patched.setattr(followed.real, "collect", fail)
-        followed.session.read_fully()
+        followed.session.source.read_fully()
         followed.read(10)
     assert followed.session.following.why_settings_unread == "RPC is blocked."
     followed.real.jump_clock(300_000)

@@ -132,7 +132,7 @@ def test_only_a_cluster_with_this_computers_offset_changes_with_it(path, monkeyp
     monkeypatch.setattr(recording_clock, "computer_offset_minutes", lambda time_ms: 60 if time_ms > START_MS else 120)
     with closing(Run(path, offset_minutes=offset_minutes)) as run:
         run.read()
-        assert f"{run.session.follower.clock.moment(run.session.now_ms()):%H:%M}" == shown
+        assert f"{run.session.follower.clock.moment(run.session.live.recording_clock.now_ms()):%H:%M}" == shown
 
 
 def test_steady_clock_counts_sleep_and_a_source_reports_its_jumps():

@@ -16,6 +16,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
 from hvgui.lab.incidents.from_readings.account import account_of_recording
 from hvgui.lab.messages.errors import LabError
+from hvgui.real_cluster.following.past_reader import PastReader
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.gate import ChangeGate
@@ -104,7 +105,7 @@ def test_a_step_is_done_when_a_reading_shows_it(carried, kind):
     assert (sent.forecast_seconds, carried.gate.steps[0].end) == (proposal.step.forecast.seconds, None)
     assert (carried.settle().state, len(carried.applied)) == (RealStepState.DONE, 1)
     assert is_done(kind, carried.simulated.world.cluster)
-    assert tuple(carried_steps(carried.session.recorded_steps()).values()) == carried.gate.steps
+    assert tuple(carried_steps(carried.session.past.steps()).values()) == carried.gate.steps
 
 
 def test_nothing_is_sent_unless_it_is_allowed_by_name(carried):
@@ -148,7 +149,7 @@ def test_nothing_is_prepared_in_the_past_or_without_the_answers_to_its_questions
     carried.read()
     with pytest.raises(LabError, match=r"missing: .*folder"):
         answer.result(0)
-    monkeypatch.setattr(FollowedSession, "is_in_past", True)
+    monkeypatch.setattr(carried.session.window, "is_in_past", True)
     with pytest.raises(LabError, match="the past"):
         proposed(carried, "start")
 
@@ -206,23 +207,23 @@ def test_what_is_taken_back_or_overtaken_isnt_sent(carried):
 
 def test_nothing_is_sent_that_isnt_on_the_disk(carried, monkeypatch):
     proposal = proposed(carried, "start")
-    monkeypatch.setattr(carried.session, "record_step", lambda _: "The disk is full.")
+    monkeypatch.setattr(carried.session.live, "record_step", lambda _: "The disk is full.")
     with pytest.raises(LabError, match=r"can't be recorded\. The disk is full"):
         carried.send(proposal)
     end = carried.gate.steps[0].end
     assert (end.cause, end.error, end.time_ms) == (StepCause.NOT_SENT, "The disk is full.", carried.simulated.now_ms)
     for status in ({"why_not_recording": "The disk is full."}, {"recording": None}):
-        monkeypatch.setattr(FollowedSession, "following", replace(carried.session._status, **status))
+        monkeypatch.setattr(FollowedSession, "following", replace(carried.session.board.status, **status))
         with pytest.raises(LabError, match=r"while it can't be recorded\.( The disk is full\.)?$"):
             carried.prepare(proposal.request)
     assert carried.applied == []
 
 
 def test_nothing_is_sent_while_earlier_steps_are_unknown(connect, monkeypatch):
-    def damaged(_session):
+    def damaged(_past):
         raise LabError("It's damaged.")
 
-    monkeypatch.setattr(FollowedSession, "recorded_steps", damaged)
+    monkeypatch.setattr(PastReader, "steps", damaged)
     with pytest.raises(LabError, match="earlier steps"):
         proposed(connect(), "start")
 
@@ -266,7 +267,7 @@ def test_a_vm_takes_no_step_while_its_import_is_open(connect):
     asked = request_of("import", carried.cluster)
     carried.send(carried.prepare(asked))
     carried.simulated.apply(ImportVm(replace(asked.machine, name=asked.machine.name.upper()), then_start=True))
-    carried.session.read_fully()
+    carried.session.source.read_fully()
     carried.read(seconds=600)
     with pytest.raises(LabError, match="isn't settled"):
         carried.prepare(ShutDownVm(max(carried.cluster.vms)))
@@ -334,7 +335,7 @@ def test_a_step_is_unknown_while_its_node_is_silent(carried):
     assert carried.gate.steps[0].end.cause is StepCause.NO_ANSWER
     carried.simulated.answer_again("HV01")
     assert carried.settle().state is RealStepState.DONE
-    assert len(carried.session.recorded_steps()) == 4
+    assert len(carried.session.past.steps()) == 4
 
 
 @pytest.mark.parametrize(
@@ -430,7 +431,7 @@ def test_nothing_is_proposed_before_the_nodes_of_a_step_have_been_read(carried, 
 
 def test_a_finished_step_asks_for_its_vm_alone_wherever_that_is(connect, monkeypatch):
     carried, asked = connect(sender := Held()), []
-    monkeypatch.setattr(carried.session, "read_vm", lambda node, vm, _name: asked.append((node, vm)))
+    monkeypatch.setattr(carried.session.live, "read_vm", lambda node, vm, _name: asked.append((node, vm)))
     proposal = proposed(carried, "memory")
     carried.send(proposal)
     carried.simulated.apply(LiveMigrate(1, 1))
@@ -472,7 +473,7 @@ def test_none_of_several_is_sent_if_the_last_has_changed_or_is_busy(connect):
 
 def test_none_of_several_is_sent_unless_all_are_on_the_disk(carried, monkeypatch):
     proposal = carried.prepare(SEVERAL)
-    monkeypatch.setattr(carried.session, "record_step", lambda record: "Full." * (record.id != proposal.id))
+    monkeypatch.setattr(carried.session.live, "record_step", lambda record: "Full." * (record.id != proposal.id))
     with pytest.raises(LabError, match="can't be recorded"):
         carried.send(proposal)
     assert (carried.applied, {step.end.cause for step in carried.gate.steps}) == ([], {StepCause.NOT_SENT})
@@ -613,7 +614,7 @@ def test_a_hung_step_becomes_unknown_and_frees_its_vm_once_it_cant_begin_anymore
     carried.simulated.apply(TurnOffVm(1))
     sender.waiting[step_id](ScriptResult(ScriptEnd.ERROR, "Timed out."))
     carried.read(3, 30)
-    (step,) = carried_steps(carried.session.recorded_steps()).values()
+    (step,) = carried_steps(carried.session.past.steps()).values()
     assert (step.state, step.is_open, "Timed out." in step.result) == (RealStepState.UNKNOWN, False, True)
     assert (carried.prepare(StartVm(1)).step.remarks, sender.sent) == ((), [step_id])
 

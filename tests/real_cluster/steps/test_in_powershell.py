@@ -159,7 +159,7 @@ def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
         for request in (DrainNode(1), ResumeNode(1)):
             carried.send(carried.prepare(request))
             assert carried.settle().result == "A poll has confirmed it."
-            carried.session.read_fully()
+            carried.session.source.read_fully()
             carried.read()
     assert "Clear-StorageMaintenance" in carried.gate.steps[1].sent.commands
 

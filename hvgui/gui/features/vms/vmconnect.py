@@ -15,6 +15,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.dll_folder import without_own_dlls
 from hvgui.exchange.inventory.collector import checked_name
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.recording.source import VmSource
 from hvgui.gui.style.translate import tr
 from hvgui.real_cluster.following.session import FollowedSession
 
@@ -55,8 +56,9 @@ def start_vmconnect(context: CommandContext) -> None:
         return
     vm = context.cluster.vms[context.vms()[0]]
     node = context.cluster.nodes[vm.owner]
+    address = session.source.address_of(node.name) if isinstance(session.source, VmSource) else node.name
     try:
-        arguments = [checked_name(session.address_of(node.name)), "-G", str(uuid.UUID(vm.guid))]
+        arguments = [checked_name(address), "-G", str(uuid.UUID(vm.guid))]
     except (InventoryError, ValueError):
         template = "Can't connect to {vm} because its ID or its node's name isn't valid. Use Hyper-V Manager."
         context.window.show_message(tr(template, vm=vm.name), Rating.BAD)

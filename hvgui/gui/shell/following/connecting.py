@@ -37,7 +37,7 @@ def follow_practice_cluster(report: Callable[[object], None]) -> Connection:
     source = PracticeSource()
     session, gate = _follow(source, PracticeSender(source.apply), report)
     with contextlib.suppress(LabError):  # The gate then refuses steps, and says why.
-        if session.recorded_steps():
+        if session.past.steps():
             notice = tr("The practice cluster starts over each time, so it lacks the results of your earlier steps.")
             session.notice = f"{session.notice} {notice}".lstrip()
     return session, gate

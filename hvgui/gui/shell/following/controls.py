@@ -10,6 +10,7 @@ from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QApplication, QPushButton, QWidget
 
 from hvgui.cluster.results.tones import Ink
+from hvgui.exchange.recording.source import SignInSource
 from hvgui.gui.model.labels.following import kind_text
 from hvgui.gui.model.labels.real_steps import step_state, step_text
 from hvgui.gui.shell.following.notifications import Notifier
@@ -173,6 +174,9 @@ class Veil(QWidget):
 def read_fully(context: CommandContext) -> None:
     """Ask for a full reading, and say so, because it takes a while."""
     if context.bridge is not None and isinstance(context.bridge.session, FollowedSession):
-        context.bridge.session.try_again()
-        context.bridge.session.read_fully()
+        source = context.bridge.session.source
+        if isinstance(source, SignInSource):
+            source.try_again()
+        if source is not None:
+            source.read_fully()
         context.window.show_message(tr("The configuration is being read. That can take a few minutes."))

@@ -40,8 +40,8 @@ class StepsWindow(FormDialog):
             raise TypeError("a lab has no such steps")
         self._context = context
         self._bridge = bridge
-        self._clock = bridge.session.follower.clock
-        self._recorded = () if bridge.gate is not None else steps_of_recording(bridge.session.recorded_steps())
+        self._clock = bridge.session.present.window_clock
+        self._recorded = () if bridge.gate is not None else steps_of_recording(bridge.session.past.steps())
         self._listed: list[CarriedStep] = []
         titles = (tr("State"), tr("Sent"), tr("User"), tr("Step"))
         self.list = listing("steps", tr("Steps carried out"), titles)

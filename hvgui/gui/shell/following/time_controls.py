@@ -71,7 +71,7 @@ class TimeControls(QWidget):
         self._typed_ns: int | None = None
         self.clock = Label("", self, role="clock", name="real clock")
         self.clock.setToolTip(tr("The moment that is shown"))
-        self.strip = RecordingStrip(past, session.recorded, self)
+        self.strip = RecordingStrip(past, session.past.span, self)
         self.moment = with_name(QLineEdit(self), "go to time", tr("Go to a time"))
         self.moment.setPlaceholderText(tr("Go to time"))
         self.moment.setToolTip(tr("Type a moment such as 03:12, Sat 03:12 or 26 Dec 03:12, and press Enter."))

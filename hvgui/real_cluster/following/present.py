@@ -1,0 +1,122 @@
+"""The present of a followed session: the newest reading of a `LiveCluster`, or the end of an `OpenedRecording`."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from pathlib import Path
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.gaps import ReportedFault
+from hvgui.exchange.recording.clock_history import ClockHistory
+from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.source import ReadingOrigin
+from hvgui.lab.incidents.log_faults.faults import with_faults
+from hvgui.lab.messages.frames import Pace
+from hvgui.real_cluster.following.clock import WindowClock
+from hvgui.real_cluster.following.followed_incidents import FollowedIncidents
+from hvgui.real_cluster.following.followed_logs import FollowedLogs
+from hvgui.real_cluster.following.past import Moment, RecordedPast
+from hvgui.real_cluster.following.past_reader import PastReader
+from hvgui.real_cluster.following.stable_ids import StableIds
+from hvgui.real_cluster.following.status_board import StatusBoard
+
+NOT_READ = "The cluster hasn't been read yet."
+
+
+class RecordedSoFar(NamedTuple):
+    """What a session takes over from its recording. Times are 0 if that is empty, or if there is none."""
+
+    clocks: ClockHistory
+    logs: FollowedLogs
+    path: Path | None = None
+    first_ms: int = 0
+    last_ms: int = 0
+
+    @classmethod
+    def of(cls, recording: Recording, path: Path) -> RecordedSoFar:
+        """Read it from an open recording. Raises RecordingError."""
+        logs = FollowedLogs(recording.recent_log_excerpts())
+        return cls(recording.clock_history(), logs, path, recording.first_ms, recording.last_ms)
+
+
+class Present(ABC):
+    """What a live cluster and an opened recording share. It belongs to the session's thread."""
+
+    pace = Pace()
+    running_work: Sequence[Happening] = ()
+    """The work in progress at the last reading. It's one value, so that other threads can read it."""
+
+    def __init__(self, origin: ReadingOrigin, recorded: RecordedSoFar, board: StatusBoard, past: PastReader) -> None:
+        """Set the window's clock, name the cluster in the status, and make its past available."""
+        self.name = origin.cluster
+        self.window_clock = clock = WindowClock(recorded.first_ms, recorded.clocks)
+        self.logs = recorded.logs
+        self.incidents: FollowedIncidents | None = None
+        """Only a window shows them, so they aren't looked for until `watch_incidents`."""
+        self._ids = StableIds()
+        self._recorded = recorded
+        board.change(cluster=origin.cluster, is_practice=origin.is_practice, local_time=clock.local_time)
+        if recorded.path is not None:
+            past.recorded = RecordedPast(recorded.path, clock, self._ids)
+            board.change(recording=recorded.path, recorded_from_ns=clock.in_ns(recorded.first_ms))
+
+    def watch_incidents(self) -> None:
+        """Begin to collect the evidence of incidents."""
+        self.incidents = FollowedIncidents(self.window_clock.midnight_ms, self._recorded.path, self._recorded.last_ms)
+
+    @abstractmethod
+    def now_ns(self) -> int:
+        """Return the present by the window's clock."""
+
+    @abstractmethod
+    def moment(self) -> Moment:
+        """Return all that the window needs to show the present."""
+
+    @abstractmethod
+    def configuration(self) -> ClusterRecord:
+        """Return the cluster in which incidents are looked for. It's the same object until its settings change."""
+
+    def lost_ms(self) -> int | None:
+        """Return the present by the recording's clock if readings have ceased."""
+        return None
+
+    @abstractmethod
+    def use_faults(self, faults: Sequence[ReportedFault]) -> bool:
+        """Add the faults that were found in the logs, and return whether that has changed `moment` already."""
+
+
+class OpenedRecording(Present):
+    """A recording without a source. Its present is its last moment."""
+
+    def __init__(self, path: Path, board: StatusBoard, past: PastReader) -> None:
+        """Read the last moment. Raises RecordingError or LabError."""
+        with Recording.open(path) as recording:
+            super().__init__(recording.origin, RecordedSoFar.of(recording, path), board, past)
+            about_loads = recording.about_old_loads
+        self._moment = past.ask(lambda opened: opened.moment(opened.end_ns)).result()
+        self._configuration = self._moment.opening.record
+        about_damage = past.ask(lambda opened: opened.recording.notice).result()
+        board.notice = f"{about_damage} {about_loads}".strip()
+        board.change(read_ns=self.now_ns())
+
+    def now_ns(self) -> int:
+        return self._moment.opening.time_ns
+
+    def moment(self) -> Moment:
+        return self._moment
+
+    def configuration(self) -> ClusterRecord:
+        return self._configuration
+
+    def use_faults(self, faults: Sequence[ReportedFault]) -> bool:
+        if not faults:
+            return False
+        # No further reading will bring them.
+        opening = self._moment.opening
+        self._moment = replace(self._moment, opening=replace(opening, record=with_faults(opening.record, faults)))
+        return True
