@@ -2239,12 +2239,12 @@ function Get-ErrorEvents {
     @{ Entries = @($entries); Failure = $failure }
 }
 
-# Returns a result for each log that tells incidents: its Events of the last week, or a Failure. It runs on the node.
-# $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
-# Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have this function.
-function Get-IncidentEvents {
-    param([string] $After, [bool] $WithoutMessages, [bool] $IsStandalone)
-    $ErrorActionPreference = 'Stop'
+# The functions from here to Get-IncidentEvents run on the node, so Get-NodeLogs must list each of them.
+# Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have them.
+
+# The logs that tell incidents, each with its Name and its Selections of events.
+function Get-IncidentLogs {
+    param([bool] $IsStandalone)
     $prefix = 'Microsoft-Windows-'
     # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
     # A line with Levels takes the events of any ID: 1 is critical, 2 an error, and 3 a warning.
@@ -2280,219 +2280,231 @@ function Get-IncidentEvents {
         @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
         @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = $ofManagement }
     )
-    if ($IsStandalone) {
-        $logs = @(foreach ($log in $logs) { if ($log.Name -notlike '*FailoverClustering*') { $log } })
+    foreach ($log in $logs) {
+        if (-not $IsStandalone -or $log.Name -notlike '*FailoverClustering*') {
+            $log
+        }
     }
-    $batchSizes = 2000, 500, 500, 500, 500
+}
+
+# The format s is the same in every culture and calendar.
+function Get-UtcText {
+    param([datetime] $Utc)
+    '{0:s}.{0:fff}Z' -f $Utc
+}
+
+# The Select of a query for one selection. There is none if all its IDs are skipped, or too many to exclude them.
+function Get-SelectXml {
+    param([string] $LogName, $Selection, [string] $Condition, $Skipped)
     $mostExcludedIds = 12
+    $wanted = @()
+    $conditions = @($Condition)
+    if ($Selection['Ids']) {
+        foreach ($id in $Selection.Ids) {
+            if ($Skipped -notcontains $id) {
+                $wanted += 'EventID=' + $id
+            }
+        }
+    }
+    elseif ($Skipped.Count -le $mostExcludedIds) {
+        foreach ($level in $Selection.Levels) {
+            $wanted += 'Level=' + $level
+        }
+        foreach ($id in $Skipped) {
+            $conditions += 'EventID!=' + $id
+        }
+    }
+    if ($Selection['Provider']) {
+        $conditions += 'Provider[@Name=''{0}'']' -f $Selection.Provider
+    }
+    if ($wanted) {
+        '<Select Path="{0}">*[System[({1}) and {2}]]</Select>' -f $LogName, ($wanted -join ' or '), ($conditions -join ' and ')
+    }
+}
+
+# The newest records with this condition, without the skipped IDs.
+function Get-LogRecords {
+    param($Log, [string] $Condition, $Skipped, [int] $Most)
+    $selects = foreach ($selection in $Log.Selections) {
+        Get-SelectXml $Log.Name $selection $Condition $Skipped
+    }
+    if (-not $selects) {
+        return
+    }
+    $xml = '<QueryList><Query Id="0" Path="{0}">{1}</Query></QueryList>' -f $Log.Name, ($selects -join '')
+    try {
+        Read-Events -FilterXml $xml -MaxEvents $Most
+    }
+    catch {
+        if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
+            throw
+        }
+    }
+}
+
+# Windows' own text of an error or a warning, in the node's language. That of a guest's crash can hold its data.
+function Get-EventMessage {
+    param($Record, [bool] $WithoutMessages)
     $longestMessage = 2000
-    $mostCharactersOfBatch = 250000
     $guestCrashes = 18539, 18540, 18550, 18560, 18580, 18590, 18602, 18604, 18610
-    $ticksOf1970 = 621355968000000000
-
-    # The format s is the same in every culture and calendar.
-    function Get-UtcText {
-        param([datetime] $Utc)
-        '{0:s}.{0:fff}Z' -f $Utc
+    if ($WithoutMessages -or 1, 2, 3 -notcontains $Record.Level -or $guestCrashes -contains $Record.Id) {
+        return ''
     }
-
-    # Get-WinEvent with the same arguments. If that can't fetch the next event, it writes an error and tries again without
-    # an end. It writes the same kind of error for a text that Windows can't build, but then the event follows.
-    function Read-Events {
-        $mostErrorsInRow = 3
-        $errorsInRow = @()
-        try {
-            $records = @(Get-WinEvent @args -ErrorAction Continue 2>&1 | ForEach-Object {
-                if ($_ -is [System.Management.Automation.ErrorRecord]) {
-                    $errorsInRow += $_
-                    if ($errorsInRow.Count -ge $mostErrorsInRow -or $_.CategoryInfo.Category -ne 'NotSpecified') {
-                        throw 'Only an exception stops Get-WinEvent.'
-                    }
-                }
-                else {
-                    $errorsInRow = @()
-                    $_
-                }
-            })
-        }
-        catch {
-            $errorsInRow += $_
-        }
-        if ($errorsInRow.Count -gt 0) {
-            throw $errorsInRow[0]
-        }
-        $records
+    $message = [string] $Record.Message
+    if ($message.Length -le $longestMessage) {
+        return $message
     }
+    $beginning = $message -replace ('(?s)^(.{' + ($longestMessage - 3) + '}).*'), '$1'
+    # Half of a surrogate pair isn't valid text.
+    ($beginning -replace '[\uD800-\uDBFF]$') + '...'
+}
 
-    # The newest records with this condition, without the skipped IDs.
-    function Get-LogRecords {
-        param($Log, [string] $Condition, $Skipped, [int] $Most)
-        $selects = foreach ($selection in $Log.Selections) {
-            $wanted = @()
-            $conditions = @($Condition)
-            if ($selection['Ids']) {
-                foreach ($id in $selection.Ids) {
-                    if ($Skipped -notcontains $id) {
-                        $wanted += 'EventID=' + $id
-                    }
-                }
-            }
-            elseif ($Skipped.Count -le $mostExcludedIds) {
-                foreach ($level in $selection.Levels) {
-                    $wanted += 'Level=' + $level
-                }
-                foreach ($id in $Skipped) {
-                    $conditions += 'EventID!=' + $id
-                }
-            }
-            if ($selection['Provider']) {
-                $conditions += 'Provider[@Name=''{0}'']' -f $selection.Provider
-            }
-            if ($wanted) {
-                '<Select Path="{0}">*[System[({1}) and {2}]]</Select>' -f $Log.Name, ($wanted -join ' or '), ($conditions -join ' and ')
-            }
+# An event without its message. Its properties become texts.
+function Get-EventEntry {
+    param($Record)
+    $isCrash = 18590, 18602, 18604 -contains $Record.Id
+    $texts = @()
+    foreach ($property in $Record.Properties) {
+        $value = $property.Value
+        if ($isCrash -and $texts.Count -ge 2 -and ($texts.Count -eq 7 -or "$value" -notmatch '^(0x)?[0-9a-f]{1,20}$')) {
+            # Only the codes: VmErrorMessage is the log of the guest's kernel.
+            $value = ''
         }
-        if (-not $selects) {
-            return
+        elseif ($value -is [datetime]) {
+            $value = Get-UtcText ($value.ToUniversalTime())
         }
-        $xml = '<QueryList><Query Id="0" Path="{0}">{1}</Query></QueryList>' -f $Log.Name, ($selects -join '')
-        try {
-            Read-Events -FilterXml $xml -MaxEvents $Most
+        elseif ($value -is [byte[]]) {
+            $value = [System.BitConverter]::ToString($value) -replace '-'
         }
-        catch {
-            if ($_.FullyQualifiedErrorId -notlike 'NoMatchingEventsFound*') {
-                throw
-            }
-        }
+        $texts += [string] $value
     }
-
-    # Windows' own text of an error or a warning, in the node's language. That of a guest's crash can hold its data.
-    function Get-EventMessage {
-        param($Record)
-        if ($WithoutMessages -or 1, 2, 3 -notcontains $Record.Level -or $guestCrashes -contains $Record.Id) {
-            return ''
-        }
-        $message = [string] $Record.Message
-        if ($message.Length -le $longestMessage) {
-            return $message
-        }
-        $beginning = $message -replace ('(?s)^(.{' + ($longestMessage - 3) + '}).*'), '$1'
-        # Half of a surrogate pair isn't valid text.
-        ($beginning -replace '[\uD800-\uDBFF]$') + '...'
+    $value = $Record.TimeCreated
+    @{
+        'RecordId' = [long] $Record.RecordId
+        'TimeCreated' = '{0:s}.{0:fff}Z' -f $value.ToUniversalTime()
+        'ProviderName' = [string] $Record.ProviderName
+        'Id' = [int] $Record.Id
+        'Version' = [int] $Record.Version
+        'Level' = [int] $Record.Level
+        'Properties' = $texts
     }
+}
 
-    function Get-EventEntries {
-        param($Records)
-        $characters = 0
-        $idsWithMessage = @()
-        foreach ($record in $Records) {
-            $texts = @()
-            foreach ($property in $record.Properties) {
-                $value = $property.Value
-                $isCrash = 18590, 18602, 18604 -contains $record.Id
-                if ($isCrash -and $texts.Count -ge 2 -and ($texts.Count -eq 7 -or "$value" -notmatch '^(0x)?[0-9a-f]{1,20}$')) {
-                    # Only the codes: VmErrorMessage is the log of the guest's kernel.
-                    $value = ''
-                }
-                elseif ($value -is [datetime]) {
-                    $value = Get-UtcText ($value.ToUniversalTime())
-                }
-                elseif ($value -is [byte[]]) {
-                    $value = [System.BitConverter]::ToString($value) -replace '-'
-                }
-                $texts += [string] $value
+# The events of one batch, with their messages. A flood must not make the answer too large, nor cost a rare event its message.
+function Get-EventEntries {
+    param($Records, [bool] $WithoutMessages)
+    $mostCharacters = 250000
+    $characters = 0
+    $idsWithMessage = @()
+    foreach ($record in $Records) {
+        $entry = Get-EventEntry $record
+        $message = Get-EventMessage $record $WithoutMessages
+        $isFirstOfId = $idsWithMessage -notcontains $record.Id
+        if ($message -and ($isFirstOfId -or $characters -lt $mostCharacters)) {
+            $entry += @{ 'Message' = $message }
+            $characters += $message.Length
+            if ($isFirstOfId) {
+                $idsWithMessage += $record.Id
             }
-            $value = $record.TimeCreated
-            $entry = @{
-                'RecordId' = [long] $record.RecordId
-                'TimeCreated' = '{0:s}.{0:fff}Z' -f $value.ToUniversalTime()
-                'ProviderName' = [string] $record.ProviderName
-                'Id' = [int] $record.Id
-                'Version' = [int] $record.Version
-                'Level' = [int] $record.Level
-                'Properties' = $texts
-            }
-            $message = Get-EventMessage $record
-            $isFirstOfId = $idsWithMessage -notcontains $record.Id
-            # A flood must not make the answer too large, nor cost a rare event its message.
-            if ($message -and ($isFirstOfId -or $characters -lt $mostCharactersOfBatch)) {
-                $entry += @{ 'Message' = $message }
-                $characters += $message.Length
-                if ($isFirstOfId) {
-                    $idsWithMessage += $record.Id
-                }
-            }
-            $entry
+        }
+        $entry
+    }
+}
+
+# The IDs that have at least their share of these records.
+function Get-FrequentIds {
+    param($Records)
+    $counts = @{}
+    foreach ($record in $Records) {
+        $counts[$record.Id] += 1
+    }
+    foreach ($id in $counts.Keys) {
+        if ($counts[$id] * $counts.Count -ge $Records.Count) {
+            $id
         }
     }
+}
 
-    # The IDs that have at least their share of these records.
-    function Get-FrequentIds {
-        param($Records)
-        $counts = @{}
-        foreach ($record in $Records) {
-            $counts[$record.Id] += 1
+# The Events with this condition, from the record $TopId back. If there are too many, the result IsCut, and only
+# CompleteFrom a time. After each full batch, its frequent IDs are skipped, so that a flood doesn't push out the rare ones.
+function Get-EventBatches {
+    param($Log, [string] $Condition, $TopId, [bool] $WithoutMessages)
+    $batchSizes = 2000, 500, 500, 500, 500
+    $entries = @()
+    $skipped = @()
+    $completeFrom = $null
+    foreach ($size in $batchSizes) {
+        $records = @(Get-LogRecords $Log ($Condition + ' and EventRecordID&lt;=' + $TopId) $skipped $size)
+        $entries += @(Get-EventEntries $records $WithoutMessages)
+        if ($records.Count -lt $size) {
+            break
         }
-        foreach ($id in $counts.Keys) {
-            if ($counts[$id] * $counts.Count -ge $Records.Count) {
-                $id
-            }
+        $oldest = $records[$size - 1]
+        if ($skipped.Count -eq 0) {
+            $completeFrom = $oldest.TimeCreated.ToUniversalTime() + [timespan] '0:0:0.001'
         }
+        $skipped += @(Get-FrequentIds $records)
+        $TopId = $oldest.RecordId - 1
     }
+    @{ Events = $entries; IsCut = $skipped.Count -gt 0; CompleteFrom = $completeFrom }
+}
 
-    function Get-LogExcerpt {
-        param($Log, [datetime] $Now)
-        # Unlike a structured query, these fail if access is denied.
-        $oldest = Read-Events -LogName $Log.Name -MaxEvents 1 -Oldest
-        $newest = Read-Events -LogName $Log.Name -MaxEvents 1
-        $begins = $oldest.TimeCreated.ToUniversalTime()
+# The part of a log that is still to be read: From when, with which Condition, and whether it IsEmpty.
+# That is the last week, unless $After lists the log.
+function Get-UnreadPart {
+    param([string] $LogName, [string] $After, $Newest, [datetime] $Now)
+    if (-not ($After -match ('(?:^|;)' + $LogName + ',(\d+),(\d+)'))) {
         $from = $Now.AddDays(-7)
         $condition = "TimeCreated[@SystemTime&gt;='{0}']" -f (Get-UtcText $from)
-        $sizes = $batchSizes
-        if ($After -match ('(?:^|;)' + $Log.Name + ',(\d+),(\d+)')) {
-            $lastId = [long] $Matches[1]
-            $from = [datetime] ($ticksOf1970 + 10000 * [long] $Matches[2])
-            if ($newest.RecordId -lt $lastId) {
-                $lastId = 0
-            }
-            # The time counts too, because a log that was cleared, or lost its end in a crash, uses IDs again.
-            $condition = "(EventRecordID&gt;{0} or TimeCreated[@SystemTime&gt;'{1}'])" -f $lastId, (Get-UtcText $from)
-            if ($newest.RecordId -eq $lastId -and $newest.TimeCreated.ToUniversalTime() -le $from) {
-                $sizes = @()
-            }
-        }
-        $entries = @()
-        $skipped = @()
-        $topId = $newest.RecordId
-        # After each full batch, its frequent IDs are skipped, so that a flood doesn't push out the rare ones.
-        foreach ($size in $sizes) {
-            $records = @(Get-LogRecords $Log ($condition + ' and EventRecordID&lt;=' + $topId) $skipped $size)
-            $entries += @(Get-EventEntries $records)
-            if ($records.Count -lt $size) {
-                break
-            }
-            $oldest = $records[$size - 1]
-            if ($skipped.Count -eq 0) {
-                $begins = $oldest.TimeCreated.ToUniversalTime() + [timespan] '0:0:0.001'
-            }
-            $skipped += @(Get-FrequentIds $records)
-            $topId = $oldest.RecordId - 1
-        }
-        if ($begins -gt $from) {
-            $from = $begins
-        }
-        # A log that is turned off keeps its old events, and doesn't say since when it has missed new ones.
-        if (-not (Read-Events -ListLog $Log.Name).IsEnabled) {
-            $from = $Now
-        }
-        @{ CompleteFrom = Get-UtcText $from; LastRecordId = [long] $newest.RecordId; IsCut = $skipped.Count -gt 0; Events = $entries }
+        return @{ From = $from; Condition = $condition; IsEmpty = $false }
     }
+    $ticksOf1970 = 621355968000000000
+    $lastId = [long] $Matches[1]
+    $from = [datetime] ($ticksOf1970 + 10000 * [long] $Matches[2])
+    if ($Newest.RecordId -lt $lastId) {
+        $lastId = 0
+    }
+    # The time counts too, because a log that was cleared, or lost its end in a crash, uses IDs again.
+    $condition = "(EventRecordID&gt;{0} or TimeCreated[@SystemTime&gt;'{1}'])" -f $lastId, (Get-UtcText $from)
+    $isEmpty = $Newest.RecordId -eq $lastId -and $Newest.TimeCreated.ToUniversalTime() -le $from
+    @{ From = $from; Condition = $condition; IsEmpty = $isEmpty }
+}
 
-    foreach ($log in $logs) {
+# The unread Events of one log, and from when none is missing.
+function Get-LogExcerpt {
+    param($Log, [string] $After, [datetime] $Now, [bool] $WithoutMessages)
+    # Unlike a structured query, these fail if access is denied.
+    $oldest = Read-Events -LogName $Log.Name -MaxEvents 1 -Oldest
+    $newest = Read-Events -LogName $Log.Name -MaxEvents 1
+    $from = $oldest.TimeCreated.ToUniversalTime()
+    $unread = Get-UnreadPart $Log.Name $After $newest $Now
+    $batches = @{ Events = @(); IsCut = $false }
+    if (-not $unread.IsEmpty) {
+        $batches = Get-EventBatches $Log $unread.Condition $newest.RecordId $WithoutMessages
+    }
+    if ($batches.IsCut) {
+        $from = $batches.CompleteFrom
+    }
+    if ($unread.From -gt $from) {
+        $from = $unread.From
+    }
+    # A log that is turned off keeps its old events, and doesn't say since when it has missed new ones.
+    if (-not (Read-Events -ListLog $Log.Name).IsEnabled) {
+        $from = $Now
+    }
+    @{ CompleteFrom = Get-UtcText $from; LastRecordId = [long] $newest.RecordId; IsCut = $batches.IsCut; Events = $batches.Events }
+}
+
+# Returns a result for each log that tells incidents: its Events of the last week, or a Failure.
+# $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
+function Get-IncidentEvents {
+    param([string] $After, [bool] $WithoutMessages, [bool] $IsStandalone)
+    $ErrorActionPreference = 'Stop'
+    foreach ($log in Get-IncidentLogs $IsStandalone) {
         $now = [datetime]::UtcNow
         $result = @{ LogName = $log.Name; CompleteUntil = Get-UtcText $now }
         try {
-            $result + (Get-LogExcerpt $log $now)
+            $result + (Get-LogExcerpt $log $After $now $WithoutMessages)
         }
         catch {
             if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
@@ -2523,8 +2535,26 @@ function Get-NodeLogs {
         'try { & {' + $readers[$subject] + '}' + $arguments[$subject] + ' | ForEach-Object { $_ + @{ Subject = $subject } } }'
         'catch { @{ Subject = $subject; Failure = $_.Exception.Message } }'
     }
-    $lines = @('function Read-Events {' + ${function:Read-Events} + '}') + $lines
-    Invoke-OnNode $Node ([scriptblock]::Create($lines -join "`n")) @{}
+    $helpers = @{ 'Read-Events' = ${function:Read-Events} }
+    if ($Subjects -contains 'Incidents') {
+        $helpers += @{
+            'Get-IncidentLogs' = ${function:Get-IncidentLogs}
+            'Get-UtcText' = ${function:Get-UtcText}
+            'Get-SelectXml' = ${function:Get-SelectXml}
+            'Get-LogRecords' = ${function:Get-LogRecords}
+            'Get-EventMessage' = ${function:Get-EventMessage}
+            'Get-EventEntry' = ${function:Get-EventEntry}
+            'Get-EventEntries' = ${function:Get-EventEntries}
+            'Get-FrequentIds' = ${function:Get-FrequentIds}
+            'Get-EventBatches' = ${function:Get-EventBatches}
+            'Get-UnreadPart' = ${function:Get-UnreadPart}
+            'Get-LogExcerpt' = ${function:Get-LogExcerpt}
+        }
+    }
+    $definitions = foreach ($name in $helpers.Keys) {
+        'function ' + $name + ' {' + $helpers[$name] + '}'
+    }
+    Invoke-OnNode $Node ([scriptblock]::Create((@($definitions) + $lines) -join "`n")) @{}
 }
 
 # Returns a result for each query as soon as it ends, with its Series and the Entries or a Failure. $Request has the

@@ -190,62 +190,9 @@ $Answerer = {
         }
     }
 
-    # Returns a result for each log that tells incidents: its Events of the last week, or a Failure. It runs on the node.
-    # $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
-    # Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have this function.
-    function Get-IncidentEvents {
-        param([string] $After, [bool] $WithoutMessages, [bool] $IsStandalone)
-        $ErrorActionPreference = 'Stop'
-        $prefix = 'Microsoft-Windows-'
-        # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
-        # A line with Levels takes the events of any ID: 1 is critical, 2 an error, and 3 a warning.
-        $ofCluster = @(
-            @{ Provider = $prefix + 'FailoverClustering'; Ids = 1061, 1062, 1063, 1135, 1177, 1672, 1673, 1675, 1676, 1680, 1681, 1682 },
-            @{ Provider = $prefix + 'FailoverClustering'; Ids = 1125, 1126, 1127, 1128, 1129, 1130, 1558, 1562, 1564, 1650, 1658, 1659 },
-            @{ Provider = $prefix + 'FailoverClustering'; Ids = 5120, 5121, 5122, 5136, 5137, 5142, 5157 },
-            @{ Provider = $prefix + 'FailoverClustering'; Ids = 1069, 1146, 1153, 1154, 1201, 1204, 1205, 1230, 1254, 1641, 1674 },
-            @{ Provider = $prefix + 'FailoverClustering'; Levels = 1, 2, 3 }
-        )
-        $ofNode = @(
-            @{ Provider = $prefix + 'Kernel-General'; Ids = 1, 12, 13 },
-            @{ Provider = $prefix + 'Kernel-Power'; Ids = 41 },
-            @{ Provider = $prefix + 'WER-SystemErrorReporting'; Ids = 1001 },
-            @{ Provider = 'User32'; Ids = 1074 },
-            @{ Provider = 'EventLog'; Ids = 6008 },
-            @{ Provider = $prefix + 'Hyper-V-High-Availability'; Levels = 1, 2, 3 }
-        )
-        $ofVms = @(
-            @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18500, 18502, 18504, 18508, 18510, 18512, 18514, 18515, 18516, 18518, 18596 },
-            @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18524, 18526, 18528, 18539, 18540, 18550, 18560, 18590, 18602 },
-            @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18580, 18600, 18604, 18608, 18610, 18617 },
-            @{ Provider = $prefix + 'Hyper-V-Chipset'; Ids = 18600 },
-            @{ Levels = 1, 2 }
-        )
-        $ofManagement = @(
-            @{ Provider = $prefix + 'Hyper-V-VMMS'; Ids = 16060, 19080, 19090, 19100, 21024 },
-            @{ Levels = 1, 2 }
-        )
-        $logs = @(
-            @{ Name = 'System'; Selections = $ofCluster + $ofNode },
-            @{ Name = $prefix + 'FailoverClustering/Operational'; Selections = $ofCluster },
-            @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
-            @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = $ofManagement }
-        )
-        if ($IsStandalone) {
-            $logs = @(foreach ($log in $logs) { if ($log.Name -notlike '*FailoverClustering*') { $log } })
-        }
-        $batchSizes = 2000, 500, 500, 500, 500
-        $mostExcludedIds = 12
-        $longestMessage = 2000
-        $mostCharactersOfBatch = 250000
-        $guestCrashes = 18539, 18540, 18550, 18560, 18580, 18590, 18602, 18604, 18610
-        $ticksOf1970 = 621355968000000000
-
-        # The format s is the same in every culture and calendar.
-        function Get-UtcText {
-            param([datetime] $Utc)
-            '{0:s}.{0:fff}Z' -f $Utc
-        }
+    # Runs on the node, where nothing else of this script exists, so it holds all the functions that it calls.
+    function Get-NodeIncidents {
+        param([string] $After, [bool] $IsStandalone)
 
         # Get-WinEvent with the same arguments. If that can't fetch the next event, it writes an error and tries again without
         # an end. It writes the same kind of error for a text that Windows can't build, but then the event follows.
@@ -275,33 +222,93 @@ $Answerer = {
             $records
         }
 
+        # Collect-HvguiInventory.ps1 and Watch-HvguiCluster.ps1 each have to work alone, so both have the functions below.
+
+        # The logs that tell incidents, each with its Name and its Selections of events.
+        function Get-IncidentLogs {
+            param([bool] $IsStandalone)
+            $prefix = 'Microsoft-Windows-'
+            # Each line is one Select, which Windows limits to about 20 expressions. Within a log, no ID occurs twice.
+            # A line with Levels takes the events of any ID: 1 is critical, 2 an error, and 3 a warning.
+            $ofCluster = @(
+                @{ Provider = $prefix + 'FailoverClustering'; Ids = 1061, 1062, 1063, 1135, 1177, 1672, 1673, 1675, 1676, 1680, 1681, 1682 },
+                @{ Provider = $prefix + 'FailoverClustering'; Ids = 1125, 1126, 1127, 1128, 1129, 1130, 1558, 1562, 1564, 1650, 1658, 1659 },
+                @{ Provider = $prefix + 'FailoverClustering'; Ids = 5120, 5121, 5122, 5136, 5137, 5142, 5157 },
+                @{ Provider = $prefix + 'FailoverClustering'; Ids = 1069, 1146, 1153, 1154, 1201, 1204, 1205, 1230, 1254, 1641, 1674 },
+                @{ Provider = $prefix + 'FailoverClustering'; Levels = 1, 2, 3 }
+            )
+            $ofNode = @(
+                @{ Provider = $prefix + 'Kernel-General'; Ids = 1, 12, 13 },
+                @{ Provider = $prefix + 'Kernel-Power'; Ids = 41 },
+                @{ Provider = $prefix + 'WER-SystemErrorReporting'; Ids = 1001 },
+                @{ Provider = 'User32'; Ids = 1074 },
+                @{ Provider = 'EventLog'; Ids = 6008 },
+                @{ Provider = $prefix + 'Hyper-V-High-Availability'; Levels = 1, 2, 3 }
+            )
+            $ofVms = @(
+                @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18500, 18502, 18504, 18508, 18510, 18512, 18514, 18515, 18516, 18518, 18596 },
+                @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18524, 18526, 18528, 18539, 18540, 18550, 18560, 18590, 18602 },
+                @{ Provider = $prefix + 'Hyper-V-Worker'; Ids = 18580, 18600, 18604, 18608, 18610, 18617 },
+                @{ Provider = $prefix + 'Hyper-V-Chipset'; Ids = 18600 },
+                @{ Levels = 1, 2 }
+            )
+            $ofManagement = @(
+                @{ Provider = $prefix + 'Hyper-V-VMMS'; Ids = 16060, 19080, 19090, 19100, 21024 },
+                @{ Levels = 1, 2 }
+            )
+            $logs = @(
+                @{ Name = 'System'; Selections = $ofCluster + $ofNode },
+                @{ Name = $prefix + 'FailoverClustering/Operational'; Selections = $ofCluster },
+                @{ Name = $prefix + 'Hyper-V-Worker-Admin'; Selections = $ofVms },
+                @{ Name = $prefix + 'Hyper-V-VMMS-Admin'; Selections = $ofManagement }
+            )
+            foreach ($log in $logs) {
+                if (-not $IsStandalone -or $log.Name -notlike '*FailoverClustering*') {
+                    $log
+                }
+            }
+        }
+
+        # The format s is the same in every culture and calendar.
+        function Get-UtcText {
+            param([datetime] $Utc)
+            '{0:s}.{0:fff}Z' -f $Utc
+        }
+
+        # The Select of a query for one selection. There is none if all its IDs are skipped, or too many to exclude them.
+        function Get-SelectXml {
+            param([string] $LogName, $Selection, [string] $Condition, $Skipped)
+            $mostExcludedIds = 12
+            $wanted = @()
+            $conditions = @($Condition)
+            if ($Selection['Ids']) {
+                foreach ($id in $Selection.Ids) {
+                    if ($Skipped -notcontains $id) {
+                        $wanted += 'EventID=' + $id
+                    }
+                }
+            }
+            elseif ($Skipped.Count -le $mostExcludedIds) {
+                foreach ($level in $Selection.Levels) {
+                    $wanted += 'Level=' + $level
+                }
+                foreach ($id in $Skipped) {
+                    $conditions += 'EventID!=' + $id
+                }
+            }
+            if ($Selection['Provider']) {
+                $conditions += 'Provider[@Name=''{0}'']' -f $Selection.Provider
+            }
+            if ($wanted) {
+                '<Select Path="{0}">*[System[({1}) and {2}]]</Select>' -f $LogName, ($wanted -join ' or '), ($conditions -join ' and ')
+            }
+        }
+
         # The newest records with this condition, without the skipped IDs.
         function Get-LogRecords {
             param($Log, [string] $Condition, $Skipped, [int] $Most)
             $selects = foreach ($selection in $Log.Selections) {
-                $wanted = @()
-                $conditions = @($Condition)
-                if ($selection['Ids']) {
-                    foreach ($id in $selection.Ids) {
-                        if ($Skipped -notcontains $id) {
-                            $wanted += 'EventID=' + $id
-                        }
-                    }
-                }
-                elseif ($Skipped.Count -le $mostExcludedIds) {
-                    foreach ($level in $selection.Levels) {
-                        $wanted += 'Level=' + $level
-                    }
-                    foreach ($id in $Skipped) {
-                        $conditions += 'EventID!=' + $id
-                    }
-                }
-                if ($selection['Provider']) {
-                    $conditions += 'Provider[@Name=''{0}'']' -f $selection.Provider
-                }
-                if ($wanted) {
-                    '<Select Path="{0}">*[System[({1}) and {2}]]</Select>' -f $Log.Name, ($wanted -join ' or '), ($conditions -join ' and ')
-                }
+                Get-SelectXml $Log.Name $selection $Condition $Skipped
             }
             if (-not $selects) {
                 return
@@ -319,7 +326,9 @@ $Answerer = {
 
         # Windows' own text of an error or a warning, in the node's language. That of a guest's crash can hold its data.
         function Get-EventMessage {
-            param($Record)
+            param($Record, [bool] $WithoutMessages)
+            $longestMessage = 2000
+            $guestCrashes = 18539, 18540, 18550, 18560, 18580, 18590, 18602, 18604, 18610
             if ($WithoutMessages -or 1, 2, 3 -notcontains $Record.Level -or $guestCrashes -contains $Record.Id) {
                 return ''
             }
@@ -332,41 +341,48 @@ $Answerer = {
             ($beginning -replace '[\uD800-\uDBFF]$') + '...'
         }
 
+        # An event without its message. Its properties become texts.
+        function Get-EventEntry {
+            param($Record)
+            $isCrash = 18590, 18602, 18604 -contains $Record.Id
+            $texts = @()
+            foreach ($property in $Record.Properties) {
+                $value = $property.Value
+                if ($isCrash -and $texts.Count -ge 2 -and ($texts.Count -eq 7 -or "$value" -notmatch '^(0x)?[0-9a-f]{1,20}$')) {
+                    # Only the codes: VmErrorMessage is the log of the guest's kernel.
+                    $value = ''
+                }
+                elseif ($value -is [datetime]) {
+                    $value = Get-UtcText ($value.ToUniversalTime())
+                }
+                elseif ($value -is [byte[]]) {
+                    $value = [System.BitConverter]::ToString($value) -replace '-'
+                }
+                $texts += [string] $value
+            }
+            $value = $Record.TimeCreated
+            @{
+                'RecordId' = [long] $Record.RecordId
+                'TimeCreated' = '{0:s}.{0:fff}Z' -f $value.ToUniversalTime()
+                'ProviderName' = [string] $Record.ProviderName
+                'Id' = [int] $Record.Id
+                'Version' = [int] $Record.Version
+                'Level' = [int] $Record.Level
+                'Properties' = $texts
+            }
+        }
+
+        # The events of one batch, with their messages. A flood must not make the answer too large, nor cost a rare event its message.
         function Get-EventEntries {
-            param($Records)
+            param($Records, [bool] $WithoutMessages)
+            $mostCharacters = 250000
             $characters = 0
             $idsWithMessage = @()
             foreach ($record in $Records) {
-                $texts = @()
-                foreach ($property in $record.Properties) {
-                    $value = $property.Value
-                    $isCrash = 18590, 18602, 18604 -contains $record.Id
-                    if ($isCrash -and $texts.Count -ge 2 -and ($texts.Count -eq 7 -or "$value" -notmatch '^(0x)?[0-9a-f]{1,20}$')) {
-                        # Only the codes: VmErrorMessage is the log of the guest's kernel.
-                        $value = ''
-                    }
-                    elseif ($value -is [datetime]) {
-                        $value = Get-UtcText ($value.ToUniversalTime())
-                    }
-                    elseif ($value -is [byte[]]) {
-                        $value = [System.BitConverter]::ToString($value) -replace '-'
-                    }
-                    $texts += [string] $value
-                }
-                $value = $record.TimeCreated
-                $entry = @{
-                    'RecordId' = [long] $record.RecordId
-                    'TimeCreated' = '{0:s}.{0:fff}Z' -f $value.ToUniversalTime()
-                    'ProviderName' = [string] $record.ProviderName
-                    'Id' = [int] $record.Id
-                    'Version' = [int] $record.Version
-                    'Level' = [int] $record.Level
-                    'Properties' = $texts
-                }
-                $message = Get-EventMessage $record
+                $entry = Get-EventEntry $record
+                $message = Get-EventMessage $record $WithoutMessages
                 $isFirstOfId = $idsWithMessage -notcontains $record.Id
-                # A flood must not make the answer too large, nor cost a rare event its message.
-                if ($message -and ($isFirstOfId -or $characters -lt $mostCharactersOfBatch)) {
+                if ($message -and ($isFirstOfId -or $characters -lt $mostCharacters)) {
                     $entry += @{ 'Message' = $message }
                     $characters += $message.Length
                     if ($isFirstOfId) {
@@ -391,79 +407,109 @@ $Answerer = {
             }
         }
 
-        function Get-LogExcerpt {
-            param($Log, [datetime] $Now)
-            # Unlike a structured query, these fail if access is denied.
-            $oldest = Read-Events -LogName $Log.Name -MaxEvents 1 -Oldest
-            $newest = Read-Events -LogName $Log.Name -MaxEvents 1
-            $begins = $oldest.TimeCreated.ToUniversalTime()
-            $from = $Now.AddDays(-7)
-            $condition = "TimeCreated[@SystemTime&gt;='{0}']" -f (Get-UtcText $from)
-            $sizes = $batchSizes
-            if ($After -match ('(?:^|;)' + $Log.Name + ',(\d+),(\d+)')) {
-                $lastId = [long] $Matches[1]
-                $from = [datetime] ($ticksOf1970 + 10000 * [long] $Matches[2])
-                if ($newest.RecordId -lt $lastId) {
-                    $lastId = 0
-                }
-                # The time counts too, because a log that was cleared, or lost its end in a crash, uses IDs again.
-                $condition = "(EventRecordID&gt;{0} or TimeCreated[@SystemTime&gt;'{1}'])" -f $lastId, (Get-UtcText $from)
-                if ($newest.RecordId -eq $lastId -and $newest.TimeCreated.ToUniversalTime() -le $from) {
-                    $sizes = @()
-                }
-            }
+        # The Events with this condition, from the record $TopId back. If there are too many, the result IsCut, and only
+        # CompleteFrom a time. After each full batch, its frequent IDs are skipped, so that a flood doesn't push out the rare ones.
+        function Get-EventBatches {
+            param($Log, [string] $Condition, $TopId, [bool] $WithoutMessages)
+            $batchSizes = 2000, 500, 500, 500, 500
             $entries = @()
             $skipped = @()
-            $topId = $newest.RecordId
-            # After each full batch, its frequent IDs are skipped, so that a flood doesn't push out the rare ones.
-            foreach ($size in $sizes) {
-                $records = @(Get-LogRecords $Log ($condition + ' and EventRecordID&lt;=' + $topId) $skipped $size)
-                $entries += @(Get-EventEntries $records)
+            $completeFrom = $null
+            foreach ($size in $batchSizes) {
+                $records = @(Get-LogRecords $Log ($Condition + ' and EventRecordID&lt;=' + $TopId) $skipped $size)
+                $entries += @(Get-EventEntries $records $WithoutMessages)
                 if ($records.Count -lt $size) {
                     break
                 }
                 $oldest = $records[$size - 1]
                 if ($skipped.Count -eq 0) {
-                    $begins = $oldest.TimeCreated.ToUniversalTime() + [timespan] '0:0:0.001'
+                    $completeFrom = $oldest.TimeCreated.ToUniversalTime() + [timespan] '0:0:0.001'
                 }
                 $skipped += @(Get-FrequentIds $records)
-                $topId = $oldest.RecordId - 1
+                $TopId = $oldest.RecordId - 1
             }
-            if ($begins -gt $from) {
-                $from = $begins
+            @{ Events = $entries; IsCut = $skipped.Count -gt 0; CompleteFrom = $completeFrom }
+        }
+
+        # The part of a log that is still to be read: From when, with which Condition, and whether it IsEmpty.
+        # That is the last week, unless $After lists the log.
+        function Get-UnreadPart {
+            param([string] $LogName, [string] $After, $Newest, [datetime] $Now)
+            if (-not ($After -match ('(?:^|;)' + $LogName + ',(\d+),(\d+)'))) {
+                $from = $Now.AddDays(-7)
+                $condition = "TimeCreated[@SystemTime&gt;='{0}']" -f (Get-UtcText $from)
+                return @{ From = $from; Condition = $condition; IsEmpty = $false }
+            }
+            $ticksOf1970 = 621355968000000000
+            $lastId = [long] $Matches[1]
+            $from = [datetime] ($ticksOf1970 + 10000 * [long] $Matches[2])
+            if ($Newest.RecordId -lt $lastId) {
+                $lastId = 0
+            }
+            # The time counts too, because a log that was cleared, or lost its end in a crash, uses IDs again.
+            $condition = "(EventRecordID&gt;{0} or TimeCreated[@SystemTime&gt;'{1}'])" -f $lastId, (Get-UtcText $from)
+            $isEmpty = $Newest.RecordId -eq $lastId -and $Newest.TimeCreated.ToUniversalTime() -le $from
+            @{ From = $from; Condition = $condition; IsEmpty = $isEmpty }
+        }
+
+        # The unread Events of one log, and from when none is missing.
+        function Get-LogExcerpt {
+            param($Log, [string] $After, [datetime] $Now, [bool] $WithoutMessages)
+            # Unlike a structured query, these fail if access is denied.
+            $oldest = Read-Events -LogName $Log.Name -MaxEvents 1 -Oldest
+            $newest = Read-Events -LogName $Log.Name -MaxEvents 1
+            $from = $oldest.TimeCreated.ToUniversalTime()
+            $unread = Get-UnreadPart $Log.Name $After $newest $Now
+            $batches = @{ Events = @(); IsCut = $false }
+            if (-not $unread.IsEmpty) {
+                $batches = Get-EventBatches $Log $unread.Condition $newest.RecordId $WithoutMessages
+            }
+            if ($batches.IsCut) {
+                $from = $batches.CompleteFrom
+            }
+            if ($unread.From -gt $from) {
+                $from = $unread.From
             }
             # A log that is turned off keeps its old events, and doesn't say since when it has missed new ones.
             if (-not (Read-Events -ListLog $Log.Name).IsEnabled) {
                 $from = $Now
             }
-            @{ CompleteFrom = Get-UtcText $from; LastRecordId = [long] $newest.RecordId; IsCut = $skipped.Count -gt 0; Events = $entries }
+            @{ CompleteFrom = Get-UtcText $from; LastRecordId = [long] $newest.RecordId; IsCut = $batches.IsCut; Events = $batches.Events }
         }
 
-        foreach ($log in $logs) {
-            $now = [datetime]::UtcNow
-            $result = @{ LogName = $log.Name; CompleteUntil = Get-UtcText $now }
-            try {
-                $result + (Get-LogExcerpt $log $now)
-            }
-            catch {
-                if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
-                    # An empty log may have been cleared a moment ago.
-                    $result + @{ CompleteFrom = $result.CompleteUntil; LastRecordId = 0; IsCut = $false; Events = @() }
+        # Returns a result for each log that tells incidents: its Events of the last week, or a Failure.
+        # $After lists the logs that were read before, each as "log,last record ID,time in ms", with semicolons between them.
+        function Get-IncidentEvents {
+            param([string] $After, [bool] $WithoutMessages, [bool] $IsStandalone)
+            $ErrorActionPreference = 'Stop'
+            foreach ($log in Get-IncidentLogs $IsStandalone) {
+                $now = [datetime]::UtcNow
+                $result = @{ LogName = $log.Name; CompleteUntil = Get-UtcText $now }
+                try {
+                    $result + (Get-LogExcerpt $log $After $now $WithoutMessages)
                 }
-                else {
-                    $result + @{ Failure = [string] $_.Exception.Message; ErrorId = [string] $_.FullyQualifiedErrorId }
+                catch {
+                    if ($_.FullyQualifiedErrorId -like 'NoMatchingEventsFound*') {
+                        # An empty log may have been cleared a moment ago.
+                        $result + @{ CompleteFrom = $result.CompleteUntil; LastRecordId = 0; IsCut = $false; Events = @() }
+                    }
+                    else {
+                        $result + @{ Failure = [string] $_.Exception.Message; ErrorId = [string] $_.FullyQualifiedErrorId }
+                    }
                 }
             }
         }
+
+        Get-IncidentEvents $After $false $IsStandalone
     }
 
     # A log that can't be read is the query's failure, and the others are still its rows.
     function Get-Logs {
         if ($IsHere) {
-            $results = Get-IncidentEvents $After $false $IsStandalone
+            $results = Get-NodeIncidents $After $IsStandalone
         }
         else {
-            $results = Invoke-Command -ComputerName $Computer -SessionOption (Get-ShellOption) -ScriptBlock ${function:Get-IncidentEvents} -ArgumentList $After, $false, $IsStandalone
+            $results = Invoke-Command -ComputerName $Computer -SessionOption (Get-ShellOption) -ScriptBlock ${function:Get-NodeIncidents} -ArgumentList $After, $IsStandalone
         }
         foreach ($result in $results) {
             if ($null -eq $result.Failure) {

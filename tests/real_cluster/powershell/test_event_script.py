@@ -7,6 +7,7 @@ import re
 import textwrap
 import time
 from datetime import UTC, datetime
+from pathlib import Path
 
 import pytest
 
@@ -31,10 +32,20 @@ DAY_MS = 86_400_000
 YESTERDAY_MS = round(time.time()) * 1000 - DAY_MS
 
 
-def test_both_scripts_have_the_same_function() -> None:
-    pattern = re.compile(r"(?ms)^( *)function Get-IncidentEvents \{$.*?^\1\}$")
-    watching, collecting = (pattern.search(path.read_text(encoding="ascii"))[0] for path in (SCRIPT, COLLECTOR))
-    assert textwrap.dedent(watching) == collecting
+def incident_functions(path: Path) -> str:
+    """Return the text from Get-IncidentLogs to the end of Get-IncidentEvents."""
+    pattern = r"(?ms)^( *)function Get-IncidentLogs \{$.*?^\1function Get-IncidentEvents \{$.*?^\1\}$"
+    return textwrap.dedent(re.search(pattern, path.read_text(encoding="ascii"))[0])
+
+
+def test_both_scripts_have_the_same_functions() -> None:
+    assert incident_functions(SCRIPT) == incident_functions(COLLECTOR)
+
+
+def test_collector_sends_a_node_each_of_the_functions() -> None:
+    defined = re.findall(r"(?m)^function (\S+)", incident_functions(COLLECTOR))
+    sent = re.findall(r" = \$\{function:(\S+)\}", COLLECTOR.read_text(encoding="ascii"))
+    assert set(defined) - set(sent) == set()
 
 
 def selections_in(script: str) -> list[tuple[str, str, set[int]]]:

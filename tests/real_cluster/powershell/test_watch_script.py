@@ -25,7 +25,8 @@ COMMANDS = {
     *("CimCmdlets\\Get-CimInstance", "Get-WinEvent", "CimCmdlets\\New-CimSession", "New-PSSessionOption"),
     *("ConvertFrom-Json", "ConvertTo-Json", "Get-Instances", "Get-Blackouts", "Add-Rows"),
     *("Get-Logs", "Get-LogExcerpt", "Get-LogRecords", "Get-EventEntries", "Get-FrequentIds", "Get-UtcText"),
-    *("Read-Events", "Get-ShellOption", "Get-EventMessage", "Get-IncidentEvents"),
+    *("Read-Events", "Get-ShellOption", "Get-EventMessage", "Get-IncidentEvents", "Get-NodeIncidents"),
+    *("Get-IncidentLogs", "Get-SelectXml", "Get-EventEntry", "Get-EventBatches", "Get-UnreadPart"),
 }
 WHOLE_COMMANDS = (
     r"Import-Module -Name CimCmdlets",
@@ -33,7 +34,7 @@ WHOLE_COMMANDS = (
     r"Invoke-Command -ComputerName \$Computer -SessionOption \(Get-ShellOption\) -ScriptBlock \{.*\}",
     (
         r"Invoke-Command -ComputerName \$Computer -SessionOption \(Get-ShellOption\) "
-        r"-ScriptBlock \$\{function:Get-IncidentEvents\} -ArgumentList \$After, \$false, \$IsStandalone"
+        r"-ScriptBlock \$\{function:Get-NodeIncidents\} -ArgumentList \$After, \$IsStandalone"
     ),
 )
 """These could run other code, so their arguments are fixed too. The block is checked like the rest."""
@@ -42,7 +43,7 @@ METHODS = {
     *("[System.Collections.Generic.List[object]]::new", "$List.Add", "$value.ToUniversalTime"),
     *("[runspacefactory]::CreateRunspacePool", "$pool.Open", "[powershell]::Create", "$worker.AddParameters"),
     "$worker.Invoke",
-    *("$oldest.TimeCreated.ToUniversalTime", "$newest.TimeCreated.ToUniversalTime", "$Now.AddDays"),
+    *("$oldest.TimeCreated.ToUniversalTime", "$Newest.TimeCreated.ToUniversalTime", "$Now.AddDays"),
     "[System.BitConverter]::ToString",
     *("$worker.BeginInvoke", "$running[$ask].Worker.Dispose", "$running.Remove", "$sessions.ContainsKey"),
 }
@@ -146,7 +147,7 @@ def test_script_holds_nothing_that_could_change_anything() -> None:
         "[IO.File]::Delete('a')",
         "$worker.AddScript($text)",
         "$Answerer = $text",
-        "${function:Get-IncidentEvents} = $text",
+        "${function:Get-NodeIncidents} = $text",
         "$function:Get = $text",
         "$instance.State = 3",
         "$line > 'a.txt'",
