@@ -101,9 +101,10 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
     [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd, [switch] $TakesNodeOut,
     [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind, [switch] $StopsVMs, [scriptblock] $Early,
-    [int[]] $DependsOn) {
+    [int[]] $DependsOn, [string] $Code) {
     if ($script:round -eq 'list') {
         $script:forecasts += "Forecast for step $($Number): $Seconds s | $Phase | $($Nodes -join ', ') | $Title"
+        if ($Code) { $script:forecasts += "Step $Number has the code $Code." }
         $script:titles += "$Number $Title; "
         $script:numbers += $Number
         if ($StopsVMs -and $LeftBehind) { $stops[$Number] = $LeftBehind }

@@ -41,7 +41,7 @@ function Invoke-Step([int] $Number, [string] $Title, [string] $Forecast, [script
     [scriptblock] $After, [int] $Minutes = 5, [string[]] $Hosts, [string[]] $Outside, [string[]] $TakesDown,
     [string] $Seconds = '0', [string] $Phase, [string[]] $Nodes, [int] $MinutesToEnd, [switch] $TakesNodeOut,
     [string[]] $Drains, [string[]] $Warnings, [scriptblock] $LeftBehind, [switch] $StopsVMs, [scriptblock] $Early,
-    [int[]] $DependsOn) {
+    [int[]] $DependsOn, [string] $Code) {
     $stage = 'refused'
     try {
         # As in a preview, no check waits: the user has confirmed the step for the cluster as it is now.

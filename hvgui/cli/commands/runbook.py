@@ -34,6 +34,7 @@ from hvgui.exchange.runbook.transcript import (
     NIGHT_COLUMNS,
     ComparedStep,
     RealNight,
+    StepResult,
     TranscriptError,
     compare_transcript,
     night_of,
@@ -151,7 +152,7 @@ def run_runbook(options: argparse.Namespace) -> int:
             print_lines(_comparison_lines(rows, None if options.steps else night))
         if outputs:
             print_line(f"The runbook was saved as {outputs[0]}, and the list of its steps as {outputs[1]}.")
-    if any(row.result in ("failed", "not finished") for row in rows):
+    if any(row.result in (StepResult.FAILED, StepResult.NOT_FINISHED) for row in rows):
         return FAILURE
     return SUCCESS
 

@@ -45,7 +45,7 @@ from hvgui.exchange.reports.chart_marks import SVG_FONT_PIXELS, SVG_LINE_PIXELS,
 from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, night_chart
 from hvgui.exchange.reports.rendering import render
-from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
+from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight, StepResult
 from hvgui.requests.checks.maintenance_checks import held_by_isos
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name, vm_name
@@ -146,9 +146,9 @@ def real_rows(forecast: MaintenanceForecast, night: RealNight) -> tuple[NodeNigh
                 start_ns = forecast.start_ns + nanoseconds(phase.start_seconds)
                 steps.append(StepSpan(NightStep(phase.phase), start_ns, start_ns + nanoseconds(phase.seconds)))
         results = {phase.result for phase in phases}
-        if "failed" in results:
+        if StepResult.FAILED in results:
             result = NodeResult.FAILED
-        elif results == {"done"}:
+        elif results == {StepResult.DONE}:
             result = NodeResult.DONE
         else:
             result = NodeResult.IN_PROGRESS  # A node with steps of unknown length has no total to compare.

@@ -28,6 +28,7 @@ from hvgui.exchange.runbook.plan import (
     IF_GIVEN,
     WORK,
     RunbookStep,
+    StepCode,
     unattended_commands,
     with_roles_by_id,
 )
@@ -250,6 +251,7 @@ class _Batch:
             outside=self._names,
             takes_down=self._names,
             takes_node_out=True,
+            code=StepCode.UPGRADE,
         )
         rejoin_guards = (
             nodes_are(cluster, self._nodes, "Up"),

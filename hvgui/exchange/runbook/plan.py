@@ -170,6 +170,14 @@ class Dependency(msgspec.Struct, frozen=True):
     """The problem that the later step has without it. Empty: both are parts of one maintenance."""
 
 
+class StepCode(enum.Enum):
+    """Marks a step that matters to the reader of a transcript, whatever its title is."""
+
+    FINAL = "final"
+    UPGRADE = "upgrade"
+    """It installs the next release of Windows."""
+
+
 class RunbookStep(msgspec.Struct, frozen=True):
     """One step of a runbook. Its guards and commands are lines of PowerShell."""
 
@@ -215,6 +223,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     interruptions: tuple[Interruption, ...] = ()
     restores: tuple[VmId, ...] = ()
     """The VMs that it starts, resumes or connects, which ends their interruptions."""
+    code: StepCode | None = None
 
     @property
     def instructions(self) -> tuple[str, ...]:

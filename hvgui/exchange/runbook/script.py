@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.runbook.library import for_host, library_text, library_texts
-from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepForecast
+from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepCode, StepForecast
 from hvgui.exchange.runbook.plan_text import by_hand_sentences, dependency_sentences, interruption_sentences
 from hvgui.exchange.runbook.timed_commands import timed_run
 from hvgui.requests.core.cmdlet_modules import qualified
@@ -263,7 +263,8 @@ def _steps(runbook: Runbook) -> Iterator[str]:
         yield ""
     forecast = quoted(f"same as at the end of the {runbook.origin.lower()}")
     last = f"Invoke-Step {runbook.last_number} {quoted(FINAL_TITLE)} -Forecast {forecast}"
-    yield from (f"    {line}" for line in _call(last, [("After", runbook.final_checks)]))
+    call = _call(last, [("After", runbook.final_checks)], f" -Code {quoted(StepCode.FINAL.value)}")
+    yield from (f"    {line}" for line in call)
     yield "}"
 
 
@@ -283,6 +284,8 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
     end = f" -Minutes {step.patience_minutes} -Seconds '{step.forecast.seconds:.1f}'"
     if step.phase is not None:
         end += f" -Phase {quoted(step.phase.value)}"
+    if step.code is not None:
+        end += f" -Code {quoted(step.code.value)}"
     if step.begin_by:
         end += f" -MinutesToEnd {math.ceil(seconds_to_end / 60.0)}"
     if step.takes_node_out:

@@ -1,11 +1,13 @@
 """Reads the transcript of a runbook, and compares its forecast with what happened: by step, and by node.
 
 A transcript contains its own forecast, so neither the lab nor the plan is needed. Transcripts of earlier releases of
-hvgui have the forecast only as text, and only for the steps that began.
+hvgui have the forecast only as text, and only for the steps that began. Where an entry has no codes, they are taken
+from its title while it's read, and nothing else looks at the title's words.
 """
 
 from __future__ import annotations
 
+import enum
 import re
 import statistics
 from collections.abc import Iterable, Iterator, Sequence
@@ -17,7 +19,7 @@ import msgspec
 from hvgui.cluster.records.storage import TimedJob
 from hvgui.cluster.results.maintenance_plan import NightStep, format_minutes
 from hvgui.cluster.values.units import format_seconds, one_line
-from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook
+from hvgui.exchange.runbook.plan import FINAL_TITLE, Runbook, StepCode
 from hvgui.exchange.runbook.timed_commands import timed_jobs_in
 
 MAX_BYTES = 64 * 1024 * 1024
@@ -27,12 +29,16 @@ _LINE = re.compile(r"^\ufeff?(\S+)[ \t]+((?:Step|Forecast for step|The runbook|N
 _RUN = re.compile(r"The runbook (starts|continues) on (.*)\.")
 _FORECAST = re.compile(r"Forecast for step (\d{1,6}): (\d{1,9}(?:\.\d+)?) s \| ([a-z-]*) \| (.*?) \| (.*)")
 _STEP = re.compile(
-    r"Step (\d{1,6}) (begins|failed|was left out|was done earlier|(?:done after|worked for) (\d{1,9}) s)"
-    r":? ?(.*)"
+    r"Step (?P<number>\d{1,6}) "
+    r"(?:(?P<verb>begins|failed|was left out|was done earlier)"
+    r"|done after (?P<seconds>\d{1,9}) s"
+    r"|worked for (?P<work_seconds>\d{1,9}) s)"
+    r":? ?(?P<text>.*)"
 )
+_CODE = re.compile(r"Step (\d{1,6}) has the code (final|upgrade)\.")
 _IN_WORDS = re.compile(r"(\d{1,9}(?:\.\d+)?) (s|min|h|d)\b")
 _UNIT_SECONDS = {"s": 1.0, "min": 60.0, "h": 3600.0, "d": 86_400.0}
-_TITLES = (
+_PHASES_BY_TITLE = (
     (re.compile(r"(?:Drain|Shut down .* and drain|Save .* and drain) (.+)"), NightStep.DRAIN),
     (re.compile(r"(?:Install .* on|Maintain) (.+)"), NightStep.INSTALL),
     (re.compile(r"Restart (.+) for (?:its|their) updates|Add (.+) to the cluster again"), NightStep.RESTART),
@@ -40,7 +46,23 @@ _TITLES = (
     (re.compile(r"Resume (.+) and fail roles back.*|Move VMs back to (.+)"), NightStep.MOVE_BACK),
 )
 """How to tell node and phase if there is no list of forecasts: in an old transcript, or a copy of the console."""
-_WORST_FIRST = ("failed", "not finished", "left out", "not run", "done earlier", "done")
+_CODES_BY_TITLE = (
+    (re.compile("Check the final state"), StepCode.FINAL),
+    (re.compile("Install Windows Server.*"), StepCode.UPGRADE),
+)
+"""The same for steps without a code. These are the words of released scripts, so they stay if a title changes."""
+
+
+class StepResult(enum.StrEnum):
+    """What has become of a step, the worst first. Programs and JSON get the values."""
+
+    FAILED = "failed"
+    NOT_FINISHED = "not finished"
+    LEFT_OUT = "left out"
+    NOT_RUN = "not run"
+    DONE_EARLIER = "done earlier"
+    """A repeated step has found its result."""
+    DONE = "done"
 
 
 class TranscriptError(Exception):
@@ -56,7 +78,7 @@ class ComparedStep(msgspec.Struct, frozen=True):
     seconds: float | None
     """None: it didn't finish."""
     result: str
-    """`done`, `done earlier` (a repeated step found its result), `failed`, `left out`, `not finished` or `not run`."""
+    """The value of a `StepResult`."""
     message: str = ""
 
 
@@ -70,7 +92,7 @@ class RealPhase(msgspec.Struct, frozen=True):
     seconds: float | None
     """None: unknown."""
     result: str
-    """As in `ComparedStep`."""
+    """The value of a `StepResult`."""
     start_seconds: float | None = None
     """How long after the start of the night it began."""
 
@@ -103,7 +125,7 @@ def _row(phase: RealPhase) -> tuple[str, ...]:
     forecast = "" if phase.forecast_seconds is None else format_seconds(phase.forecast_seconds)
     head = (phase.node, NightStep(phase.phase).title, forecast)
     if phase.seconds is None:
-        return (*head, "unknown" if phase.result == "done earlier" else phase.result, "")
+        return (*head, "unknown" if phase.result == StepResult.DONE_EARLIER else phase.result, "")
     difference = ""
     if phase.forecast_seconds is not None:
         extra_seconds = round(phase.seconds - phase.forecast_seconds)
@@ -129,7 +151,8 @@ class _LoggedStep(msgspec.Struct):
     forecast_seconds: float | None = None
     phase: NightStep | None = None
     nodes: tuple[str, ...] = ()
-    result: str = "not run"
+    code: StepCode | None = None
+    result: StepResult = StepResult.NOT_RUN
     message: str = ""
     attempts: int = 0
     start_seconds: float | None = None
@@ -145,7 +168,9 @@ class _Transcript:
         self._clear()
         for stamp, entry in _LINE.findall(text):
             self._read(_moment(stamp), entry.rstrip())
-        if not any(step.result != "not run" for step in self.steps.values()):
+        for step in self.steps.values():
+            step.code = step.code or _code_by_title(step.title)
+        if all(step.result is StepResult.NOT_RUN for step in self.steps.values()):
             if self.refusal:
                 raise TranscriptError(f"The runbook of that transcript ran no step: {self.refusal}")
             raise TranscriptError("That file contains no runbook entries. Select the transcript that the script wrote.")
@@ -167,58 +192,69 @@ class _Transcript:
             self.cluster = one_line(run[2])
             self.is_finished = False
         elif forecast := _FORECAST.fullmatch(entry):
-            step = self.steps.setdefault(int(forecast[1]), _LoggedStep(int(forecast[1])))
+            step = self._step(forecast[1])
             step.title = one_line(forecast[5])
             step.forecast_seconds = float(forecast[2])
             self.has_forecasts = True
             step.phase = next((phase for phase in NightStep if phase.value == forecast[3]), None)
             step.nodes = tuple(one_line(forecast[4]).split(", ")) if forecast[4] else ()
+        elif code := _CODE.fullmatch(entry):
+            self._step(code[1]).code = StepCode(code[2])
         elif match := _STEP.fullmatch(entry):
             if self.is_finished:  # a runbook of an earlier release doesn't say that it starts
                 self._clear()
-            step = self.steps.setdefault(int(match[1]), _LoggedStep(int(match[1])))
-            self._apply_entry(step, moment, match[2], float(match[3] or 0), one_line(match[4]))
+            self._read_step(moment, match)
         elif entry.startswith(("The runbook is done", "The runbook finished")):
             self.is_finished = True
         elif entry.startswith("Nothing was run: "):
             self.refusal = one_line(entry.removeprefix("Nothing was run: "))
 
-    def _apply_entry(self, step: _LoggedStep, moment: datetime | None, verb: str, seconds: float, text: str) -> None:
-        """Update a step and the elapsed time from one `Step N <verb>` entry."""
-        if verb.startswith("worked"):
-            step.work_seconds = seconds
-        elif verb.startswith("done"):
+    def _step(self, number: str) -> _LoggedStep:
+        return self.steps.setdefault(int(number), _LoggedStep(int(number)))
+
+    def _read_step(self, moment: datetime | None, entry: re.Match[str]) -> None:
+        """Update a step and the elapsed time from one entry that begins with `Step N`."""
+        step = self._step(entry["number"])
+        text = one_line(entry["text"])
+        if entry["work_seconds"]:
+            step.work_seconds = float(entry["work_seconds"])
+            return
+        if entry["seconds"]:
             # The script's own measure is right even if the clocks change in that night.
-            step.result = "done"
-            step.seconds = seconds
+            step.result = StepResult.DONE
+            step.seconds = float(entry["seconds"])
             step.title = step.title or text
             step.start_seconds = self.seconds
-            self.began = self.began or moment
-            self._last = moment
-            self.seconds += seconds
-        else:
-            if moment is not None and self._last is not None:
-                self.seconds += max(0.0, (moment - self._last).total_seconds())
-            self.began = self.began or moment
-            self._last = moment
-            if verb == "begins":
+            self.seconds += step.seconds
+        elif moment is not None and self._last is not None:
+            self.seconds += max(0.0, (moment - self._last).total_seconds())
+        self.began = self.began or moment
+        self._last = moment
+        match entry["verb"]:
+            case "begins":
                 _begin(step, text, self.seconds)
-            elif verb == "failed":
-                step.result = "failed"
+            case "failed":
+                step.result = StepResult.FAILED
                 step.message = text
-            elif verb == "was left out" or step.result != "done":
-                step.result = verb.removeprefix("was ")
-                step.seconds = None
-                step.message = ""
-                step.title = step.title or text
+            case "was left out":
+                _skip(step, text, StepResult.LEFT_OUT)
+            case "was done earlier" if step.result is not StepResult.DONE:
+                _skip(step, text, StepResult.DONE_EARLIER)
 
     def in_order(self) -> list[_LoggedStep]:
         return [self.steps[number] for number in sorted(self.steps)]
 
 
+def _skip(step: _LoggedStep, title: str, result: StepResult) -> None:
+    step.result = result
+    step.seconds = None
+    step.message = ""
+    step.title = step.title or title
+
+
 def _begin(step: _LoggedStep, text: str, start_seconds: float) -> None:
     """Start a new attempt of a step. Without a list of forecasts, parse title, forecast and phase from the entry."""
-    step.result = "not finished"
+    step.result = StepResult.NOT_FINISHED
     step.message = ""
     step.start_seconds = start_seconds
     step.seconds = None
@@ -233,11 +269,15 @@ def _begin(step: _LoggedStep, text: str, start_seconds: float) -> None:
         step.forecast_seconds = sum(float(amount) * _UNIT_SECONDS[unit] for amount, unit in parts)
         if duration.startswith("under"):
             step.forecast_seconds = 0.0
-    for pattern, phase in _TITLES:
+    for pattern, phase in _PHASES_BY_TITLE:
         if match := pattern.fullmatch(step.title):
             step.phase = phase
             step.nodes = tuple(re.split(", | and ", match[match.lastindex or 1]))
             return
+
+
+def _code_by_title(title: str) -> StepCode | None:
+    return next((code for pattern, code in _CODES_BY_TITLE if pattern.fullmatch(title)), None)
 
 
 def _moment(stamp: str) -> datetime | None:
@@ -307,7 +347,7 @@ def compare_transcript(runbook: Runbook | None, transcript: str) -> tuple[Compar
     rows = []
     for number, (title, forecast_seconds) in planned.items():
         step = parsed.steps.get(number, _LoggedStep(number))
-        rows.append(ComparedStep(number, title, forecast_seconds, step.seconds, step.result, step.message))
+        rows.append(ComparedStep(number, title, forecast_seconds, step.seconds, step.result.value, step.message))
     return tuple(rows)
 
 
@@ -340,8 +380,8 @@ def night_of(transcript: str) -> RealNight | None:
         phases += (_phase(node, phase, phase_steps) for phase, phase_steps in by_phase.items())
     install = _median_seconds(by_node.values(), NightStep.INSTALL)
     restart = _median_seconds(by_node.values(), NightStep.RESTART)
-    are_all_done = all(step.result in ("done", "done earlier") for step in steps)
-    is_complete = are_all_done and steps[-1].title == FINAL_TITLE and (parsed.has_forecasts or steps[0].number == 1)
+    are_all_done = all(step.result in (StepResult.DONE, StepResult.DONE_EARLIER) for step in steps)
+    is_complete = are_all_done and steps[-1].code is StepCode.FINAL and (parsed.has_forecasts or steps[0].number == 1)
     return RealNight(
         cluster=parsed.cluster,
         began="" if parsed.began is None else f"{parsed.began:%Y-%m-%d %H:%M}",
@@ -351,7 +391,7 @@ def night_of(transcript: str) -> RealNight | None:
         is_complete=is_complete,
         summary=_summary(parsed, is_complete=is_complete),
         notes=(*_irregularities(parsed), *_unknown_times(phases, install, restart)),
-        is_upgrade=any(step.title.startswith("Install Windows Server") for step in steps),
+        is_upgrade=any(step.code is StepCode.UPGRADE for step in steps),
     )
 
 
@@ -373,20 +413,20 @@ def _split_install_and_restart(step: _LoggedStep) -> Iterator[_LoggedStep]:
         yield step
         return
     replace = msgspec.structs.replace
-    yield replace(step, phase=NightStep.INSTALL, forecast_seconds=None, seconds=work, result="done")
+    yield replace(step, phase=NightStep.INSTALL, forecast_seconds=None, seconds=work, result=StepResult.DONE)
     rest = None if step.seconds is None else max(0.0, step.seconds - work)
     yield replace(step, seconds=rest, start_seconds=(step.start_seconds or 0.0) + work)
 
 
 def _phase(node: str, phase: NightStep, steps: Sequence[_LoggedStep]) -> RealPhase:
-    result = min((step.result for step in steps), key=_WORST_FIRST.index)
-    if result == "not run" and any(step.result != result for step in steps):
-        result = "not finished"
+    result = min((step.result for step in steps), key=list(StepResult).index)
+    if result is StepResult.NOT_RUN and any(step.result is not result for step in steps):
+        result = StepResult.NOT_FINISHED
     forecasts = [step.forecast_seconds for step in steps if step.forecast_seconds is not None]
-    seconds = sum(step.seconds or 0.0 for step in steps) if result == "done" else None
+    seconds = sum(step.seconds or 0.0 for step in steps) if result is StepResult.DONE else None
     start = next((step.start_seconds for step in steps if step.start_seconds is not None), None)
     forecast_seconds = sum(forecasts) if forecasts else None
-    return RealPhase(node, phase.value, forecast_seconds, seconds, result, start)
+    return RealPhase(node, phase.value, forecast_seconds, seconds, result.value, start)
 
 
 def _median_seconds(nodes: Iterable[dict[NightStep, list[_LoggedStep]]], phase: NightStep) -> float | None:
@@ -418,23 +458,24 @@ def _summary(parsed: _Transcript, *, is_complete: bool) -> str:
 def _irregularities(parsed: _Transcript) -> Iterator[str]:
     """Yield a sentence for each step that failed, was skipped or was repeated, and for a missing start or end."""
     steps = parsed.in_order()
-    first = next(step for step in steps if step.result != "not run")
+    reached = [step for step in steps if step.result is not StepResult.NOT_RUN]
+    first = reached[0]
     if first is not steps[0] or (first.number > 1 and not parsed.has_forecasts):
         yield f"The transcript begins with step {first.number}. Earlier steps may be in another one."
     for step in steps:
         name = f"Step {step.number} ({step.title})"
-        if step.result == "failed":
+        if step.result is StepResult.FAILED:
             yield f"{name} failed: {step.message}"
-        elif step.result == "not finished":
+        elif step.result is StepResult.NOT_FINISHED:
             yield f"{name} began, but the transcript doesn't have its end."
-        elif step.result == "left out":
+        elif step.result is StepResult.LEFT_OUT:
             yield f"{name} was left out."
-        elif step.result == "done earlier":
+        elif step.result is StepResult.DONE_EARLIER:
             yield f"{name} was finished while the runbook was stopped, so its time is unknown."
         elif step.attempts > 1:
             yield f"{name} was repeated. Its time is that of the last attempt."
-    last = next(step for step in reversed(steps) if step.result != "not run")
-    if last.title != FINAL_TITLE and not parsed.is_finished:
+    last = reached[-1]
+    if last.code is not StepCode.FINAL and not parsed.is_finished:
         yield f"The transcript ends with step {last.number}, before the end of the runbook."
 
 

@@ -180,3 +180,5 @@ def test_upgrade_of_a_batch_installs_once_and_adds_both(real: MockCluster) -> No
     assert (run.code, run.commands) == (0, [DRAIN, DRAIN, evict, evict, "by hand", add, add]), run.said
     night = night_of(real.state()["transcript"])
     assert night is not None and (night.is_upgrade, night.install_seconds) == (True, 3000)
+    retitled = night_of(real.state()["transcript"].replace("Install Windows", "Set up").replace("final state", "end"))
+    assert retitled is not None and (retitled.is_upgrade, retitled.is_complete) == (True, True)

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from hvgui.cli import main
-from hvgui.exchange.runbook.transcript import TranscriptError, read_night
+from hvgui.exchange.runbook.transcript import TranscriptError, compare_transcript, read_night
 
 OLD = """\
 2026-03-28T22:00:00  Step 1 begins: Drain HV01 (forecast: 2 min 05 s, 4 VMs move, VMs interrupted for up to 3.5 s)
@@ -38,6 +38,15 @@ NEW = """\
 2026-10-25T01:10:00  Step 1 done after 1200 s: Restart HV01 and HV02 for their updates
 """
 """The clocks go back during its first step, and it is aborted after that."""
+WITH_CODES = """\
+2026-11-07T22:00:00  The runbook starts on LAB.
+2026-11-07T22:00:00  Forecast for step 1: 3000.0 s | install | HV01 | First
+2026-11-07T22:00:00  Step 1 has the code upgrade.
+2026-11-07T22:00:00  Forecast for step 2: 0 s |  |  | Last
+2026-11-07T22:00:00  Step 2 has the code final.
+2026-11-07T22:50:00  Step 1 done after 3000 s: First
+2026-11-07T22:50:01  Step 2 done after 1 s: Last
+"""
 
 
 def written(folder: Path, text: str, encoding: str = "utf-8-sig", name: str = "transcript.txt") -> Path:
@@ -82,6 +91,26 @@ def test_aborted_night_has_the_forecast_of_steps_that_never_ran(earlier: str, tm
         ("HV02", "Move back", "30 s", "not run", ""),
     ]
     assert night.notes == ("The transcript ends with step 1, before the end of the runbook.",)
+
+
+def test_codes_tell_an_upgrade_and_the_final_step_whatever_their_titles(tmp_path: Path) -> None:
+    night = read_night(written(tmp_path, WITH_CODES))
+    assert (night.is_upgrade, night.is_complete) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("first_title", "last_title", "is_known"),
+    [("Install Windows Server 2022 on HV01", "Check the final state", True), ("First", "Last", False)],
+)
+def test_titles_replace_missing_codes(first_title: str, last_title: str, is_known: bool, tmp_path: Path) -> None:
+    without_codes = "".join(line for line in WITH_CODES.splitlines(keepends=True) if "has the code" not in line)
+    night = read_night(written(tmp_path, without_codes.replace("First", first_title).replace("Last", last_title)))
+    assert (night.is_upgrade, night.is_complete) == (is_known, is_known)
+
+
+def test_programs_get_results_as_plain_text(tmp_path: Path) -> None:
+    rows = (*compare_transcript(None, OLD), *read_night(written(tmp_path, OLD)).phases)
+    assert {(type(row.result), row.result) for row in rows} == {(str, "done"), (str, "not finished")}
 
 
 def test_repeated_step_supplies_no_time_for_the_next_plan(tmp_path: Path) -> None:
