@@ -48,7 +48,7 @@ _VM = VmId(0)
 
 
 def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
-    return dialog.job.now_seconds >= seconds
+    return dialog.job.times.now_seconds >= seconds
 
 
 class GuideScene(Scene):
@@ -127,7 +127,7 @@ class GuideScene(Scene):
         slider = dialog.form.trial.slider
         for share, seconds in ((0.2, 30), (0.5, 45), (1 / 3, 38)):
             slider.setValue(round(share * slider.maximum()))
-            self._wait(partial(_has_reached, dialog, dialog.job.now_seconds + seconds))
+            self._wait(partial(_has_reached, dialog, dialog.job.times.now_seconds + seconds))
         bridge.session.pause()
         dialog.form.buffer.value = 50
         self._settle(2500)

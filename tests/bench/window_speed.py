@@ -321,7 +321,7 @@ def _frames_of_list(app: Opened, act: Callable[[], None], frames: int) -> float:
 
 
 def _has_forecast(dialog: QObject) -> bool:
-    return hasattr(dialog, "job") and dialog.isVisible() and dialog.job.has_current_forecast
+    return hasattr(dialog, "job") and dialog.isVisible() and dialog.job.forecast.is_current
 
 
 def _awaited(app: Opened, look: Callable[[], Any]) -> Any:

@@ -17,7 +17,6 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.job_forecast import JobForecast
-from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.forecast_text import will_fail
@@ -34,13 +33,6 @@ def forecast_seconds(forecast: JobForecast) -> float | None:
     if any(task.state is not TaskState.SUCCEEDED for task in preview.tasks):
         return None
     return preview.duration_seconds
-
-
-def ready_time_text(job: Job[Any], seconds: float) -> str:
-    """Return `about 8 s`, or the range where a real cluster's speed is a guess."""
-    if job.time_range is not None:
-        return job.time_range.text
-    return tr("about {time}", time=format_time_left(seconds))
 
 
 def without_duration(forecast: JobForecast, writing_bytes: int = 0) -> Brief:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, ClassVar
@@ -14,6 +15,15 @@ from hvgui.requests.core.request import Request
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
     from hvgui.lab.forecasts.preview import PreviewQuestion
+
+
+class OnRealCluster(enum.Enum):
+    """What a kind of job offers for a followed cluster."""
+
+    REHEARSE = enum.auto()
+    """Only a rehearsal in a new lab."""
+    CARRY_OUT = enum.auto()
+    """Also the button for a real step. A draft can still rule that out, with `why_only_in_lab`."""
 
 
 @dataclass(frozen=True)
@@ -71,7 +81,7 @@ class Backend(QObject):
 
     def lab_button_state(self) -> ButtonState:
         """Return the button for `run_in_lab`."""
-        raise NotImplementedError
+        return ButtonState(self._job.verb, self._job.why_not_send())
 
     def real_button_state(self) -> ButtonState | None:
         """Return the button for `ask_for_real_step`, if changes are allowed."""

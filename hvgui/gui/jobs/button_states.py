@@ -72,9 +72,7 @@ def _while_drafting(job: Job[Any], rating: Rating) -> ButtonStates:
 
 
 def _while_active(job: Job[Any]) -> ButtonStates:
-    cancel_text = tr(job.cancel_text)
-    if len(job.draft.requests) > 1 and job.cancels_all_parts:
-        cancel_text = tr("Cancel &all")
+    cancel_text = tr(job.cancel_all_text if len(job.draft.requests) > 1 else job.cancel_text)
     cancel = job.backend.cancel_button_state(cancel_text, job.why_not_cancel(job.parts))
     hint = job.why_frozen() or job.backend.hint()
     if not hint and cancel is not None and job.phase is JobPhase.RUNNING:
@@ -90,7 +88,7 @@ def _while_active(job: Job[Any]) -> ButtonStates:
 
 
 def _skip_button_state(job: Job[Any]) -> ButtonState | None:
-    if not job.backend.uses_lab_clock or job.why_frozen() or job.began_ns is None:
+    if not job.backend.uses_lab_clock or job.why_frozen() or job.times.began_ns is None:
         return None
     return ButtonState(tr("S&kip ahead"), tip=tr("Runs the clock as fast as possible until this is complete."))
 

@@ -26,7 +26,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.keys import HistoryKeys
 from hvgui.gui.jobs.next_step import NextStep, extending, place_out_of_space, resuming_vms
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.rated_answer import rated_answer
+from hvgui.gui.jobs.rated_answer import rated_answer, remaining_risks
 from hvgui.gui.jobs.refusals.cures import CuringDialog, CuringJob
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, above_picture, first_refused
 from hvgui.gui.jobs.refusals.view import RefusalView
@@ -182,7 +182,7 @@ class JobDialog(GraphDialog, Generic[J]):
             return self.job.next_step()
         harm = self.job.harm() or NO_HARM
         short_of_room = {entry.vm for entry in harm.vms if entry.kind.is_from_before}
-        basis = (self.job.ended_ns, self.job.draft.requests, len(view.incidents.unavailable), short_of_room)
+        basis = (self.job.times.ended_ns, self.job.draft.requests, len(view.incidents.unavailable), short_of_room)
         if basis != self._resuming_basis:
             self._resuming_basis = basis
             candidates = self.job.helped_vms().intersection(view.incidents.unavailable) - short_of_room
@@ -306,7 +306,7 @@ class JobDialog(GraphDialog, Generic[J]):
             brief = with_unknowns(brief, self.job.draft.unknowns)
         brief = rated_answer(self.job, brief)
         if is_simulated_result:
-            brief = with_remaining_risks(with_result_first(brief), self.job.remaining_risks())
+            brief = with_remaining_risks(with_result_first(brief), remaining_risks(self.job))
         return self.job.backend.with_cautions(brief)
 
     def _describe_draft(self, draft: Draft) -> None:

@@ -13,6 +13,7 @@ from hvgui.cluster.results.brief import Brief, Detail, Remark
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.copy_powershell import Copyable
+from hvgui.lab.forecasts.finding_remarks import faults_among
 from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for, fix_of_health
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem, blockers, is_refused, leaves_answer_gray, why_not_simulated
@@ -71,6 +72,10 @@ class Draft:
             return ()
         accepted = (check.problems for check in self.checks if not blockers(check.problems))
         return tuple(problem for problems in accepted for problem in problems if leaves_answer_gray(problem))
+
+    def faults(self) -> tuple[Remark, ...]:
+        """Return the known faults that endanger it."""
+        return faults_among(self.problems)
 
     @property
     def wanted(self) -> list[Request]:

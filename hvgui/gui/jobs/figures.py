@@ -53,10 +53,9 @@ def time_figures(job: Job[Any]) -> Iterator[Figure]:
     elif job.phase.is_active:
         if (seconds := _seconds_left(job)) is not None:
             yield time_left(seconds)
-    elif job.phase is JobPhase.DONE and job.began_ns is not None and job.ended_ns is not None:
+    elif job.phase is JobPhase.DONE and job.times.began_ns is not None and job.times.ended_ns is not None:
         # Without a task, the end is only the moment at which the window heard of it.
-        has_work = any(part.work is not None for part in job.parts)
-        yield whole_time(in_seconds(job.ended_ns - job.began_ns) if has_work else 0.0)
+        yield whole_time(in_seconds(job.times.ended_ns - job.times.began_ns) if job.parts.works else 0.0)
 
 
 def _seconds_left(job: Job[Any]) -> float | None:
@@ -90,10 +89,10 @@ def copy_figures(job: Job[Any], size_bytes: int, *, is_assumed: bool, is_minimum
     shown_bytes: float = size_bytes
     if job.phase is JobPhase.DONE:
         label = "copied"
-    elif job.phase.is_active and len(job.parts) == 1 and job.bytes_left.has_readings:
-        shown_bytes = job.bytes_left.last_value
+    elif job.phase.is_active and len(job.parts) == 1 and job.readings.bytes_left.has_readings:
+        shown_bytes = job.readings.bytes_left.last_value
     elif job.phase.is_active and job.parts:
-        shown_bytes *= 1.0 - sum(part.done_share for part in job.parts) / len(job.parts)
+        shown_bytes *= 1.0 - job.parts.done_share
     if size_bytes or shown_bytes:
         size = format_bytes(shown_bytes)
         yield Figure(marked(f"≥ {size}" if is_minimum else size, is_assumed), tr(label))

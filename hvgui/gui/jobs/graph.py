@@ -127,8 +127,8 @@ class JobGraph(QWidget):
             curves = with_mark_in_legend(curves)
         self.chart.show_curves(
             curves,
-            job.now_seconds,
-            began_seconds=job.began_seconds,
+            job.times.now_seconds,
+            began_seconds=job.times.began_seconds,
             limits=view.limits,
             bands=bands,
             title=view.heading or view.title,
@@ -136,7 +136,7 @@ class JobGraph(QWidget):
         )
         if upper_view is not None:
             self.upper_chart.show_curves(
-                upper_view.curves(), job.now_seconds, limits=upper_view.limits, title=upper_view.title, span=span
+                upper_view.curves(), job.times.now_seconds, limits=upper_view.limits, title=upper_view.title, span=span
             )
 
     def _view_above(self, view: GraphView | None) -> GraphView | None:
@@ -144,7 +144,7 @@ class JobGraph(QWidget):
         if view is None or view.above is None:
             return None
         job = self._job
-        moments = (job.start_seconds, job.forecast.start_seconds, job.written_ns)
+        moments = (job.times.start_seconds, job.forecast.start_seconds, job.written_ns)
         basis = (view.name, view.metrics, job.bridge.revision, job.phase, moments)
         sample, preview = self._upper_sources
         has_same_sources = sample is job.bridge.latest and preview is job.forecast.preview
@@ -163,13 +163,13 @@ class JobGraph(QWidget):
     def _span_of_finished(self) -> Span | None:
         """Return a time axis that keeps the whole job in view, once it would scroll away."""
         job = self._job
-        if job.began_seconds is None or job.ended_ns is None:
+        if job.times.began_seconds is None or job.times.ended_ns is None:
             return None
-        ended_seconds = in_seconds(job.ended_ns)
-        margin_seconds = max(SECONDS_BEFORE, 0.1 * (ended_seconds - job.began_seconds))
-        if job.now_seconds <= ended_seconds + margin_seconds:
+        ended_seconds = in_seconds(job.times.ended_ns)
+        margin_seconds = max(SECONDS_BEFORE, 0.1 * (ended_seconds - job.times.began_seconds))
+        if job.times.now_seconds <= ended_seconds + margin_seconds:
             return None
-        return job.began_seconds - SECONDS_BEFORE / 4, ended_seconds + margin_seconds
+        return job.times.began_seconds - SECONDS_BEFORE / 4, ended_seconds + margin_seconds
 
     def _offer(self, views: Sequence[GraphView]) -> None:
         """A single view needs no button, and has the graph's own title."""

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import TaskId
-from hvgui.gui.jobs.backend import Backend, ButtonState
+from hvgui.gui.jobs.backend import Backend
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import why_refused
@@ -56,15 +56,21 @@ class LabBackend(Backend):
 
     def _send_and_start_clock(self) -> Iterator[None]:
         yield from self._send_due_parts()
-        if self._job.starts_clock and not self._bridge.pace.playing:
-            self._bridge.session.play()
+        self._start_clock()
         self._job.update()
+
+    def _start_clock(self) -> None:
+        if not self._bridge.pace.playing:
+            self._bridge.session.play()
+
+    def _submit(self, request: Request) -> Future[Receipt]:
+        return self._bridge.ask(request, self._undo_step)
 
     def _send(self, part: JobPart) -> None:
         if part.request is None:
             return
         try:
-            answer = self._job.submit(part.request, self._undo_step)
+            answer = self._submit(part.request)
         except RuntimeError as error:  # The lab is being closed.
             part.give_up(JobPhase.FAILED, tr("The lab doesn't accept requests: {why}.", why=str(error)))
             return
@@ -125,7 +131,7 @@ class LabBackend(Backend):
             return
         recent = {}
         for operation in self._bridge.cluster.operations.ended:
-            if operation.ended_ns == operation.asked_ns >= (self._job.began_ns or 0):
+            if operation.ended_ns == operation.asked_ns >= self._job.times.since_ns:
                 recent[operation.request, operation.vm] = operation
         for part in without_work:
             if part.request is not None:
@@ -191,9 +197,6 @@ class LabBackend(Backend):
         return work.ended_ns is None or work.ended_ns >= self._bridge.time_ns
 
     # Showing
-
-    def lab_button_state(self) -> ButtonState:
-        return ButtonState(self._job.verb, self._job.why_not_send())
 
     def objection_to(self, request: Request) -> str:
         for problem in request.refusals(self._bridge.cluster):

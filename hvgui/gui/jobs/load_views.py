@@ -125,10 +125,10 @@ def _load_span(job: Job[Any]) -> Span:
     ahead_seconds = max(_MIN_SECONDS_AHEAD, _rounded_up(seconds))
     before_seconds = min(_PAST_SHARE * ahead_seconds, SECONDS_BEFORE)
     before_seconds = max(before_seconds, _MARGIN_SHARE * ahead_seconds)
-    passed_seconds = job.now_seconds - job.start_seconds
+    passed_seconds = job.times.now_seconds - job.times.start_seconds
     followed_seconds = min(passed_seconds + 1.0, ahead_seconds + _LIVE_SECONDS_AFTER)
     ahead_seconds = max(ahead_seconds, _rounded_up(followed_seconds))
-    return job.start_seconds - before_seconds, job.start_seconds + ahead_seconds
+    return job.times.start_seconds - before_seconds, job.times.start_seconds + ahead_seconds
 
 
 def _rounded_up(seconds: float) -> float:
@@ -173,7 +173,7 @@ def _waiting_curves(job: Job[Any], storages: Sequence[SharedStorage]) -> list[Cu
     curves = []
     for storage, role in zip(storages, _WAITING_ROLES, strict=False):
         name = storage.name if len(storages) > 1 else tr("Latency")
-        measured = with_sharp_edges(measured_line(job, storage.latency_metric), job.began_ns, job.written_ns)
+        measured = with_sharp_edges(measured_line(job, storage.latency_metric), job.times.began_ns, job.written_ns)
         measured = with_jumps(measured)  # for earlier jobs
         forecast = forecast_line(job, storage.latency_metric)
         curves.append(Curve(name, role, _without_outages(measured), _without_outages(forecast), filled=True))
@@ -190,14 +190,14 @@ def _without_outages(latency: Line) -> Line:
 
 
 def _traffic_curves(job: Job[Any]) -> list[Curve]:
-    times, rates = job.storage_traffic.line(job.now_seconds)
+    times, rates = job.readings.storage_traffic.line(job.times.now_seconds)
     if job.draft is not job.empty_draft:  # Of a job that was begun elsewhere, the first part isn't known.
-        times = np.append([_load_span(job)[0], job.start_seconds], times)
+        times = np.append([_load_span(job)[0], job.times.start_seconds], times)
         rates = np.append([0.0, 0.0], rates)
     if job.written_ns is not None and job.written_ns <= job.bridge.time_ns:
-        times = np.append(times, job.now_seconds)
+        times = np.append(times, job.times.now_seconds)
         rates = np.append(rates, 0.0)
-    measured = with_sharp_edges((times, rates), job.began_ns, job.written_ns)
+    measured = with_sharp_edges((times, rates), job.times.began_ns, job.written_ns)
     return [Curve(tr("Traffic"), ColorRole.MAIN, measured, forecast_line(job, TaskTraffic()), filled=True)]
 
 

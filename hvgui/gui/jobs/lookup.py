@@ -15,6 +15,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 JOB_OBJECT_NAME = "job"
+_MAX_FINISHED_JOBS = 10
+"""So many are kept with their forecasts. An older one is made anew from its task."""
 _DRAINS = ("drain-node", "stop-cluster-service", "shut-down-node")
 JOB_TASK_KINDS = frozenset(
     {
@@ -40,6 +42,13 @@ JOB_TASK_KINDS = frozenset(
 def jobs_in(bridge: Bridge) -> list[Job[Any]]:
     """Return the jobs that are shown, running or recently finished, oldest first."""
     return [cast("Job[Any]", child) for child in bridge.children() if child.objectName() == JOB_OBJECT_NAME]
+
+
+def discard_old_jobs(bridge: Bridge) -> None:
+    """Delete all but the latest of the jobs that are neither shown nor running."""
+    idle_jobs = [job for job in jobs_in(bridge) if not job.is_watched and not job.phase.is_active]
+    for job in idle_jobs[:-_MAX_FINISHED_JOBS]:
+        job.deleteLater()
 
 
 def rating_of_running(bridge: Bridge, is_wanted: Callable[[Job[Any]], bool], at_least: Rating) -> Rating:
@@ -78,13 +87,13 @@ def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:
         return task
     # A change of memory without a restart has no task.
     kept_jobs = [job for job in jobs_in(bridge)[::-1] if job.parts and _is_about(job, vm)]
-    job: Job[Any] | None = max(kept_jobs, key=_began_ns, default=None)
+    job: Job[Any] | None = max(kept_jobs, key=lambda kept: kept.times.since_ns, default=None)
     change = _memory_change_after(bridge, vm, task)
     if change is not None and (job is None or _is_superseded(job, change)):
         return change
     if job is None:
         return task
-    if task is not None and task.asked_ns >= _began_ns(job):
+    if task is not None and task.asked_ns >= job.times.since_ns:
         return task
     return job
 
@@ -107,8 +116,4 @@ def _is_superseded(job: Job[Any], memory_change: Event) -> bool:
     """A job on memory shows the present settings, whoever has made them."""
     if TaskKind.MEMORY_RESTART in job.task_kinds:
         return False
-    return job.phase.is_over and _began_ns(job) < memory_change.time_ns
-
-
-def _began_ns(job: Job[Any]) -> int:
-    return job.began_ns or 0
+    return job.phase.is_over and job.times.since_ns < memory_change.time_ns

@@ -1,14 +1,17 @@
-"""One request of a job that was sent, and what has become of it."""
+"""The requests of a job that was sent, and what has become of each."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.metrics import MigrationProgress
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.requests.core.request import Request
+from hvgui.gui.model.task_log import TaskLog
+from hvgui.requests.core.request import Request, vm_name
 
 _ALMOST_DONE = 0.99
 
@@ -77,6 +80,53 @@ class JobPart:
         self.refusal = why
         self.task = None
         self.operation = None
+
+
+class JobParts(tuple[JobPart, ...]):
+    """All parts of a job, in the order of its requests."""
+
+    @property
+    def tasks(self) -> list[Task]:
+        """The tasks of those that have one, running or ended."""
+        return [part.task for part in self if part.task is not None]
+
+    @property
+    def works(self) -> list[Task | Operation]:
+        """The same with operations."""
+        return [part.work for part in self if part.work is not None]
+
+    @property
+    def have_active(self) -> bool:
+        """Whether any of them hasn't ended."""
+        return any(part.phase.is_active for part in self)
+
+    @property
+    def done_share(self) -> float:
+        """How far they are on average, 0..1."""
+        return sum(part.done_share for part in self) / max(1, len(self))
+
+    def count_in(self, phase: JobPhase) -> int:
+        """Return how many are in a phase."""
+        return sum(part.phase is phase for part in self)
+
+    def note_progress(self, progress_by_task: Mapping[TaskId, MigrationProgress]) -> None:
+        """Give each part the latest reading of its task."""
+        for part in self:
+            if part.task is not None and part.task.id in progress_by_task:
+                part.progress = progress_by_task[part.task.id]
+
+
+def part_of_request(request: Request, cluster: Cluster) -> JobPart:
+    """Return the part for a request that is being sent."""
+    vm: VmId | None = getattr(request, "vm", None)
+    return JobPart(request, vm, "" if vm is None else vm_name(cluster, vm))
+
+
+def part_of_work(work: Task | Operation, task_log: TaskLog) -> JobPart:
+    """Return the part for work that was started elsewhere."""
+    if isinstance(work, Task):
+        return JobPart(None, work.vm, task_log.vm_name_of(work), phase_of_task(work), task=work)
+    return JobPart(None, work.vm, work.subject, phase_of_task(work), operation=work)
 
 
 def _identity(task: Task | Operation) -> tuple[object, ...]:

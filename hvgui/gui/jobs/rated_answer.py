@@ -1,4 +1,4 @@
-"""The last step of every job's answer, which gives it its color."""
+"""The last step of every job's answer, which gives it its color and names the risks that remain."""
 
 from __future__ import annotations
 
@@ -6,12 +6,15 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.harm_answer import rated, with_matching_figures, with_redundancy_second
 from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.rules.blackout import harm_of_moves
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.lab.forecasts.finding_remarks import risks_beyond_lab, risks_of_rehearsed_moves
 from hvgui.requests.core.problems import blockers
 
 _ALREADY_SO_CODES = ("nothing-to-do", "nothing-to-merge", "same-place")
@@ -32,6 +35,21 @@ def rated_answer(job: Job[Any], brief: Brief) -> Brief:
     if brief.rating is Rating.BAD and blockers(job.draft.problems):
         harm = replace(harm, fails=True)  # A part of the draft is refused, and the forecast only has the rest.
     return rated(brief, harm)
+
+
+def remaining_risks(job: Job[Any]) -> list[Remark]:
+    """Return the risks of a job's forecast that are still there after it has succeeded in an imported lab."""
+    if job.phase is not JobPhase.DONE or not job.backend.is_simulated or not is_imported(job.cluster):
+        return []
+    tasks = job.parts.tasks
+    if tasks and job.draft is job.empty_draft:
+        return risks_of_rehearsed_moves(job.cluster, tasks)
+    foreseen = job.sent_harm.foreseen
+    harm = replace(foreseen, caveats=tuple(dict.fromkeys((*foreseen.caveats, *job.draft.faults()))))
+    if tasks:
+        # It may have been sent before its forecast came.
+        harm = harm.with_vms((*harm.vms, *harm_of_moves(job.cluster, tasks).vms))
+    return risks_beyond_lab(harm)
 
 
 def _has_nothing_to_do(draft: Draft, brief: Brief) -> bool:

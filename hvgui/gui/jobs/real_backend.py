@@ -15,7 +15,7 @@ from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forec
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
-from hvgui.gui.jobs.backend import Backend, ButtonState
+from hvgui.gui.jobs.backend import Backend, ButtonState, OnRealCluster
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
@@ -68,7 +68,7 @@ class RealBackend(Backend):
     # Sending
 
     def run_in_lab(self) -> None:
-        self._bridge.hand_to_lab(WantedRehearsal(self._job.draft.requests))
+        self._bridge.hand_to_lab(self._job.rehearsal())
 
     def ask_for_real_step(self) -> None:
         if self._why_not_real():
@@ -131,7 +131,7 @@ class RealBackend(Backend):
             if part.task is not None:
                 is_ours = abs(task.asked_ns - part.task.asked_ns) <= _CLOCK_TOLERANCE_NS
             else:
-                is_ours = task.ended_ns is None or task.ended_ns > (self._job.began_ns or 0)
+                is_ours = task.ended_ns is None or task.ended_ns > self._job.times.since_ns
             if is_ours:
                 return task
         return None
@@ -147,7 +147,7 @@ class RealBackend(Backend):
         if drain is None:
             return None
         ended_ns = drain.operation.ended_ns
-        is_earlier = part.operation is None and ended_ns is not None and ended_ns <= (self._job.began_ns or 0)
+        is_earlier = part.operation is None and ended_ns is not None and ended_ns <= self._job.times.since_ns
         return None if is_earlier else drain.operation
 
     # Showing
@@ -156,8 +156,12 @@ class RealBackend(Backend):
         tip = tr("Opens a lab of this moment, and does it there.")
         return ButtonState(tr("Rehearse in a lab"), self._job.why_not_send(), tip)
 
+    @property
+    def _offers_real_step(self) -> bool:
+        return self._bridge.takes_changes and self._job.on_real_cluster is OnRealCluster.CARRY_OUT
+
     def real_button_state(self) -> ButtonState | None:
-        if not self._bridge.takes_changes or not self._job.has_real_step:
+        if not self._offers_real_step:
             return None
         text = tr("{verb} on {cluster}...", verb=self._job.verb, cluster=escape_mnemonic(self._bridge.name))
         tip = tr("Shows a fresh forecast and the command before anything is sent.")
@@ -186,7 +190,7 @@ class RealBackend(Backend):
             return tr("Closing this dialog cancels nothing.")
         if self._job.phase is not JobPhase.DRAFTING:
             return ""
-        if self._bridge.takes_changes and self._job.has_real_step:
+        if self._offers_real_step:
             return self._why_not_real()
         return tr("Nothing is sent to {cluster}.", cluster=self._bridge.name)
 

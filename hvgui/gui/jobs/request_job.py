@@ -17,11 +17,11 @@ from hvgui.gui.jobs.answers import (
     forecast_seconds,
     problem_remarks,
     progress_answer,
-    ready_time_text,
     unfinished_answer,
     with_reasons,
     without_duration,
 )
+from hvgui.gui.jobs.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import speed_figures, time_figures
 from hvgui.gui.jobs.job import Job
@@ -38,7 +38,6 @@ from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.lab.forecasts.preview import BytesLeft, PreviewQuestion
 from hvgui.requests.core.request import Request
 
-_AT_ONCE_SECONDS = 0.05
 _MAX_STEPS = 9
 _STEP_STATES = {
     JobPhase.SENT: StepState.PENDING,
@@ -50,21 +49,26 @@ _STATE_WORDS = {StepState.PENDING: "Waiting", StepState.CURRENT: "In progress", 
 
 
 class RequestJob(Job[Draft]):
-    """A job whose draft is a form's requests. For a small example, see `gui/features/storage/extend_dialog.py`."""
+    """A job whose draft is a form's requests. For a small example, see `gui/features/storage/extend_dialog.py`.
+
+    A new kind must set `send_text` and `again_text`, and write `promise`. All else has a default.
+    """
 
     empty_draft = Draft()
     cancel_text = "Ca&ncel"
-    has_real_step = False
+    on_real_cluster = OnRealCluster.REHEARSE
     _sent_plan: tuple[tuple[str, str], ...] = ()
 
-    # What each kind adds
+    # What each kind must write
+
+    def promise(self) -> str:
+        """Return the headline of the draft."""
+        raise NotImplementedError
+
+    # What it may add
 
     promise_code = ""
     """`PROMISE` if a warning of the request contradicts the headline."""
-
-    def promise(self, time: str) -> str:
-        """Return the headline of the draft. `time` is `about 8 s` or a range, and empty if it takes no time."""
-        raise NotImplementedError
 
     @property
     def promise_rating(self) -> Rating:
@@ -91,7 +95,7 @@ class RequestJob(Job[Draft]):
         return ()
 
     def figures(self) -> Iterable[Figure]:
-        """Return the large figures for its phase. A kind whose promise doesn't tell the time adds that for drafts."""
+        """Return the large figures for its phase. By default, a draft has none."""
         if self.phase is JobPhase.DRAFTING:
             return ()
         return (*time_figures(self), *speed_figures(self))
@@ -144,8 +148,8 @@ class RequestJob(Job[Draft]):
     def update(self) -> None:
         super().update()
         for task in self.later_tasks():
-            if self.ended_ns is not None and task.ended_ns is not None:
-                self.ended_ns = max(self.ended_ns, task.ended_ns)
+            if self.times.ended_ns is not None and task.ended_ns is not None:
+                self.times.ended_ns = max(self.times.ended_ns, task.ended_ns)
 
     def has_task(self, task: Task | Operation) -> bool:
         return super().has_task(task) or any(task.id == later.id for later in self.later_tasks())
@@ -169,8 +173,7 @@ class RequestJob(Job[Draft]):
                 helped=self.helped_vms(),
             )
         if self.phase is JobPhase.RUNNING and self.backend.is_simulated:
-            works = (*(part.work for part in self.parts), *self.later_tasks())
-            awaited = tuple(work.id for work in works if work is not None)
+            awaited = tuple(work.id for work in (*self.parts.works, *self.later_tasks()))
             return PreviewQuestion((), metrics, self.vms, awaited=awaited)
         return None
 
@@ -196,19 +199,15 @@ class RequestJob(Job[Draft]):
         if not draft.requests:
             return Brief(tr("Checking..."))
         remarks = [*problem_remarks(draft), *draft.remarks, *self.remarks()]
-        seconds = forecast_seconds(self.forecast)
         preview = self.forecast.preview
-        if seconds is None or preview is None:
+        if forecast_seconds(self.forecast) is None or preview is None:
             return extended(without_duration(self.forecast), remarks, draft.details)
-        time = ""
-        if seconds >= _AT_ONCE_SECONDS or self.time_range is not None:
-            time = ready_time_text(self, seconds)
         remarks = [*remarks_on_job(preview.consequences), *remarks]
-        return self.promising(time, remarks, (*draft.details, rests_on(preview.consequences)))
+        return self.promising(remarks, (*draft.details, rests_on(preview.consequences)))
 
-    def promising(self, time: str, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
+    def promising(self, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
         """Return the answer for a draft that can be sent. If a remark leads, the promise moves to the gray line."""
-        promise = Brief(self.promise(time), self.promise_rating, code=self.promise_code, figures=tuple(self.figures()))
+        promise = Brief(self.promise(), self.promise_rating, code=self.promise_code, figures=tuple(self.figures()))
         answer = extended(promise, remarks, details)
         answer = replace(answer, outcome=" ".join(filter(None, (answer.outcome, *self.notes()))))
         return with_reasons(answer, self.reasons())
@@ -225,13 +224,13 @@ class RequestJob(Job[Draft]):
             return self._plan_under_way(self.step_of(parts[0]))
         if len(parts) <= _MAX_STEPS:
             return tuple(map(self.step_of, parts))
-        parts = tuple(sorted(parts, key=lambda part: part.phase is JobPhase.DONE))
-        rest = parts[_MAX_STEPS - 1 :]
+        done_last = sorted(parts, key=lambda part: part.phase is JobPhase.DONE)
+        rest = done_last[_MAX_STEPS - 1 :]
         state = StepState.PENDING
         if all(part.phase is JobPhase.DONE for part in rest):
             state = StepState.DONE
         others = ListedStep(tr("{count} more", count=len(rest)), "", state=state)
-        return (*map(self.step_of, parts[: _MAX_STEPS - 1]), others)
+        return (*map(self.step_of, done_last[: _MAX_STEPS - 1]), others)
 
     def _plan_under_way(self, whole: ListedStep) -> tuple[ListedStep, ...]:
         """Return the plan of a single request, in which one step takes all of its time."""

@@ -58,7 +58,7 @@ def running_jobs(view: ClusterView) -> list[RunningJob]:
     for job in jobs_in(view.bridge):
         own = [tasks.pop(task.id) for task in job.running_tasks() if task.id in tasks]
         if own:
-            jobs.append(_of_tasks(view, own, own[0].id, len(job.parts), job.began_ns))
+            jobs.append(_of_tasks(view, own, own[0].id, len(job.parts), job.times.began_ns))
     by_kind: dict[TaskKind, list[Task]] = {}
     for task in tasks.values():
         by_kind.setdefault(task.kind, []).append(task)
@@ -101,11 +101,10 @@ def _own_tasks(view: ClusterView) -> Iterator[Task]:
 
 
 def _of_titled_job(view: ClusterView, job: Job[Any]) -> RunningJob:
-    began_ns = job.began_ns or 0
+    began_ns = job.times.since_ns
     end_ns = job.expected_end_ns()
     if end_ns is None or end_ns <= view.time_ns:
-        share = sum(part.done_share for part in job.parts) / max(1, len(job.parts))
-        return RunningJob(job.chip_title, None, began_ns, share, None, None, job)
+        return RunningJob(job.chip_title, None, began_ns, job.parts.done_share, None, None, job)
     left = in_seconds(end_ns - view.time_ns)
     return RunningJob(job.chip_title, None, began_ns, share_of_time(view, began_ns, left), left, end_ns, job)
 

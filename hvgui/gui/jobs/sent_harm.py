@@ -47,7 +47,9 @@ class SentHarm(QObject):
     def follow(self) -> None:
         """Ask the lab again, or stop doing that."""
         job = self._job
-        is_recent = job.ended_ns is None or job.bridge.time_ns < job.ended_ns + nanoseconds(SECONDS_AFTER_JOB)
+        is_recent = job.times.ended_ns is None or job.bridge.time_ns < job.times.ended_ns + nanoseconds(
+            SECONDS_AFTER_JOB
+        )
         is_open = self._harm.has_lasting_vms or (is_recent and not self._has_forecast)
         is_under_way = job.phase not in (JobPhase.DRAFTING, JobPhase.SENT)
         self._query.watch(is_wanted=is_open and is_under_way and job.backend.is_simulated and job.wants_forecasts)
@@ -77,7 +79,7 @@ class SentHarm(QObject):
             return not (is_blackout and entry.vm in canceled)
         if is_blackout:
             return False  # The result has the blackouts as they really were.
-        return phase is JobPhase.DONE or entry.began_ns <= (self._job.ended_ns or 0)
+        return phase is JobPhase.DONE or entry.began_ns <= (self._job.times.ended_ns or 0)
 
     def _note_returns(self) -> None:
         """A VM that was to stay down, and runs again, was only interrupted."""
@@ -107,8 +109,7 @@ class SentHarm(QObject):
     def _ask(self) -> Future[Preview]:
         from hvgui.lab.forecasts.preview import PreviewQuestion  # noqa: PLC0415  the first paint doesn't wait for it
 
-        works = [part.work for part in self._job.parts if part.work is not None]
-        awaited = tuple(work.id for work in (*works, *self._job.running_tasks()))
+        awaited = tuple(work.id for work in (*self._job.parts.works, *self._job.running_tasks()))
         question = PreviewQuestion((), (), min_seconds=0.0, seconds_after=0.0, awaited=awaited, finds_harm=True)
         question = replace(question, relieved=self._job.relieved_place, helped=self._job.helped_vms())
         return self._job.bridge.session.preview(question)

@@ -78,7 +78,7 @@ def plain_curve(measured: Line, forecast: Line, role: ColorRole = ColorRole.MAIN
 
 def measured_line(job: Job[Any], metric: tuple[str, int]) -> Line:
     """Return one column of the samples, since a while before the job."""
-    return history_of(job.bridge).line_of(*metric, job.start_seconds - SECONDS_BEFORE)
+    return history_of(job.bridge).line_of(*metric, job.times.start_seconds - SECONDS_BEFORE)
 
 
 def metric_view(
@@ -94,11 +94,11 @@ def metric_view(
 
 def step_lines(job: Job[Any], before_bytes: float, after_bytes: float) -> tuple[Line, Line]:
     """Return the past and the forecast of a size that changes once, when the job succeeds."""
-    now = job.now_seconds
-    times = [max(0.0, job.start_seconds - SECONDS_BEFORE), now]
+    now = job.times.now_seconds
+    times = [max(0.0, job.times.start_seconds - SECONDS_BEFORE), now]
     values = [before_bytes, before_bytes]
-    if job.phase is JobPhase.DONE and job.ended_ns is not None and in_seconds(job.ended_ns) <= now:
-        times[1:1] = [in_seconds(job.ended_ns)] * 2
+    if job.phase is JobPhase.DONE and job.times.ended_ns is not None and in_seconds(job.times.ended_ns) <= now:
+        times[1:1] = [in_seconds(job.times.ended_ns)] * 2
         values[1:] = [before_bytes, after_bytes, after_bytes]
     forecast = EMPTY_LINE
     preview = job.forecast.preview
@@ -162,7 +162,7 @@ def writes_anything(job: Job[Any], size_bytes: float = 0.0) -> bool:
     _, planned_bytes = job.forecast.line(BytesLeft())
     if planned_bytes.max(initial=size_bytes) > _NOTHING_BYTES:
         return True
-    _, noted_bytes = job.bytes_left.line(job.now_seconds)
+    _, noted_bytes = job.readings.bytes_left.line(job.times.now_seconds)
     return bool(noted_bytes.max(initial=0.0) > _NOTHING_BYTES)
 
 
@@ -174,7 +174,7 @@ def range_views(job: Job[Any]) -> list[GraphView]:
 
     def curves() -> list[Curve]:
         curve = Curve(tr("Left to write"), ColorRole.MAIN, forecast=job.forecast.line(BytesLeft()))
-        return [_with_band(curve, job.now_seconds, time_range)]
+        return [_with_band(curve, job.times.now_seconds, time_range)]
 
     view = GraphView(
         "range",
@@ -208,11 +208,11 @@ def _with_band(curve: Curve, now_seconds: float, time_range: TimeRange) -> Curve
 
 def job_seconds(job: Job[Any]) -> float:
     """Return how long the job took, or is expected to take."""
-    began_seconds = job.start_seconds
-    passed_seconds = job.now_seconds - began_seconds
+    began_seconds = job.times.start_seconds
+    passed_seconds = job.times.now_seconds - began_seconds
     preview = job.forecast.preview
-    if job.ended_ns is not None:
-        return in_seconds(job.ended_ns) - began_seconds
+    if job.times.ended_ns is not None:
+        return in_seconds(job.times.ended_ns) - began_seconds
     if job.phase is not JobPhase.DRAFTING and (end_ns := job.expected_end_ns()) is not None:
         return max(in_seconds(end_ns) - began_seconds, passed_seconds)
     if preview is not None and (preview.duration_seconds or len(preview.seconds)):
@@ -224,4 +224,4 @@ def work_span(job: Job[Any]) -> Span:
     """Return an axis that the job fills."""
     seconds = job_seconds(job) if job.drawn_range is None else job.drawn_range.high_seconds
     seconds = max(_MIN_SPAN_SECONDS, seconds)
-    return job.start_seconds - _MARGIN_SHARE * seconds, job.start_seconds + (1 + _MARGIN_SHARE) * seconds
+    return job.times.start_seconds - _MARGIN_SHARE * seconds, job.times.start_seconds + (1 + _MARGIN_SHARE) * seconds

@@ -92,8 +92,8 @@ def _gets_slower(job: Job[Any], storage: SharedStorage) -> bool:
     _, latencies = job.forecast.line(storage.latency_metric)
     if not len(latencies) and job.phase is not JobPhase.DRAFTING:
         times, latencies = measured_line(job, storage.latency_metric)
-        until_seconds = in_seconds(job.ended_ns or job.bridge.time_ns)
-        first = max(0, int(np.searchsorted(times, job.start_seconds)) - 1)
+        until_seconds = in_seconds(job.times.ended_ns or job.bridge.time_ns)
+        first = max(0, int(np.searchsorted(times, job.times.start_seconds)) - 1)
         latencies = latencies[first : np.searchsorted(times, until_seconds)]
     latencies = latencies[latencies > 0.0]  # 0 stands for storage that no node can access.
     return bool(len(latencies) and latencies.max() > _NOTICEABLY_SLOWER * latencies.min())
@@ -119,7 +119,7 @@ def _busy_vms(disks: DiskActivity, luns: tuple[LunId, ...]) -> frozenset[int]:
 def usual_latency_seconds(job: Job[Any], storage: SharedStorage) -> float | None:
     """Return how long an operation took before the job. None: that wasn't measured."""
     times, latencies = measured_line(job, storage.latency_metric)
-    before = latencies[(times < job.start_seconds) & (latencies > 0.0)]
+    before = latencies[(times < job.times.start_seconds) & (latencies > 0.0)]
     if not len(before):
         return None
     # An earlier job may have taken most of that time.
@@ -127,7 +127,7 @@ def usual_latency_seconds(job: Job[Any], storage: SharedStorage) -> float | None
 
 
 def _is_writing(job: Job[Any]) -> bool:
-    return job.phase.is_active and job.storage_traffic.last_value > 0.0
+    return job.phase.is_active and job.readings.storage_traffic.last_value > 0.0
 
 
 def slowed_text(job: Job[Any], *places: StoragePlace | None) -> str:

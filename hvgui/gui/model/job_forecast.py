@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -19,14 +20,24 @@ if TYPE_CHECKING:
 _RENEW_MS = 2_000
 
 
+class SentForecast(enum.Enum):
+    """What becomes of the forecast of a draft while its job runs."""
+
+    KEEP = enum.auto()
+    """It stays as it was when the job was sent, so that the result can be compared with it."""
+    RENEW = enum.auto()
+    """It follows whatever happens meanwhile, such as a link that slows down."""
+
+
 class JobForecast(QObject):
     """Keeps a preview up to date while time passes, until `hold` pins it to the moment of the request."""
 
     changed = Signal()
 
-    def __init__(self, bridge: Bridge, parent: QObject) -> None:
+    def __init__(self, bridge: Bridge, parent: QObject, sent_forecast: SentForecast) -> None:
         super().__init__(parent)
         self._bridge = bridge
+        self._sent_forecast = sent_forecast
         self.preview: Preview | None = None
         """The latest answer. It stays while a newer one is calculated, so that the graph doesn't flicker."""
         self.failure = ""
@@ -93,6 +104,11 @@ class JobForecast(QObject):
         self._held_seconds = None
         self._query.watch(is_wanted=self._question is not None)
         self.renew()
+
+    def release_unless_kept(self) -> None:
+        """End `hold` because the requests have arrived, unless there is a forecast to keep."""
+        if self._sent_forecast is SentForecast.RENEW or self.preview is None:
+            self.release()
 
     def renew(self, *_: object) -> None:
         """Ask the same question again, because the cluster has changed."""

@@ -131,7 +131,7 @@ class LaneChart(PaintedChart):
         self._bars = [stretches_of(move, self._now_ns, is_simulated=job.backend.is_simulated) for move in moves]
         scale = LaneScale.of([stretch for bars in self._bars for stretch in bars])
         states = [move.state for move in moves]
-        basis = (first, states, scale, job.phase, job.why_frozen(), int(job.now_seconds))
+        basis = (first, states, scale, job.phase, job.why_frozen(), int(job.times.now_seconds))
         if basis == self._worded_for and job.phase.is_active and job.backend.is_simulated:
             self.update(self._plot)
             return
@@ -221,7 +221,7 @@ class LaneChart(PaintedChart):
                 lanes.paint_labels(labels, place)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
         now_seconds = in_seconds(self._now_ns)
-        began_seconds = now_seconds if job.began_seconds is None else job.began_seconds
+        began_seconds = now_seconds if job.times.began_seconds is None else job.times.began_seconds
         lanes.paint_axis(began_seconds, with_labels=with_labels, is_assumed=self._is_time_assumed)
         for bars, place in zip(self._bars, places, strict=True):
             lanes.paint_bars(bars, place)

@@ -16,6 +16,7 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.jobs.figures import time_left
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.rated_answer import remaining_risks
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.style.translate import counted, tr
 
@@ -39,7 +40,7 @@ def with_moves(brief: Brief, moves: Sequence[VmMove], job: Job[Any]) -> Brief:
     noticed = {entry.vm for entry in past.vms}
     noticed.update(entry.vm for entry in harm.vms if entry.vm in ahead or not entry.kind.is_blackout)
     # Beside a fault or an unknown, a zero only speaks of the simulated blackouts.
-    is_promised = bool(noticed) or (brief.code in ("", PROMISE) and not job.remaining_risks())
+    is_promised = bool(noticed) or (brief.code in ("", PROMISE) and not remaining_risks(job))
     figures = (_progress_figure(moves, job.phase), _notice_figure(len(noticed), knows_clients and is_promised))
     brief = replace(brief, figures=(*brief.figures, *figures))
     if headlines and brief.rating is not Rating.BAD:

@@ -155,12 +155,12 @@ class MovesView(QWidget):
     def draw_graph(self, moves: Sequence[VmMove], forecast_ns: int, title: str = "") -> None:
         """Draw the lanes or the memory left. A draft's "now" is `forecast_ns`, from which its forecast counts."""
         job = self._job
-        now_ns = forecast_ns if job.began_ns is None else job.bridge.time_ns
+        now_ns = forecast_ns if job.times.began_ns is None else job.bridge.time_ns
         title = title or tr("Memory still to move")
         if not self.offer_beside_lanes(self.chart, title, moves, now_ns):
             return
         now_seconds = in_seconds(now_ns)
-        start_seconds = now_seconds if job.began_seconds is None else job.began_seconds
+        start_seconds = now_seconds if job.times.began_seconds is None else job.times.began_seconds
         span = steady_span(start_seconds, self._duration_seconds(moves, start_seconds))
         so_far, forecast = remaining_memory(moves, job.cluster.profile.timings, span[0], now_seconds)
         curve = Curve(tr("Left"), ColorRole.MAIN, so_far, forecast, tr("Forecast"), filled=True)
@@ -181,7 +181,7 @@ class MovesView(QWidget):
         if ends_ns:
             seconds = in_seconds(max(ends_ns)) - start_seconds
         if job.phase.is_active:
-            seconds = max(seconds, job.now_seconds - start_seconds)
+            seconds = max(seconds, job.times.now_seconds - start_seconds)
         if job.drawn_range is not None:
             seconds = max(seconds, job.drawn_range.high_seconds)
         return seconds

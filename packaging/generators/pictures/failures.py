@@ -61,7 +61,7 @@ class FailureScene(Scene):
     def _take_failure(self, name: str) -> None:
         dialog = self._open("failure.simulate", FailureDialog)
         dialog.resize(dialog.opening_size)  # The offscreen screen is smaller than a typical one.
-        self._wait(lambda: dialog.job.has_current_forecast)
+        self._wait(lambda: dialog.job.trial_query.is_current)
         self._settle(600)
         self._take(name, dialog)
         dialog.reject()

@@ -91,8 +91,8 @@ class FourDialogsScene(Scene):
         if picture:
             self._take(picture, dialog)
         dialog.buttons.main.click()
-        self._wait(lambda: job.began_ns is not None and job.expected_end_ns() is not None)
-        step_seconds = in_seconds(job.expected_end_ns() - job.began_ns) / _FRAMES_PER_JOB
+        self._wait(lambda: job.times.began_ns is not None and job.expected_end_ns() is not None)
+        step_seconds = in_seconds(job.expected_end_ns() - job.times.began_ns) / _FRAMES_PER_JOB
         while not job.phase.is_over:
             self._record_step(dialog, step_seconds)
         self._record_result(dialog)

@@ -16,7 +16,7 @@ from hvgui.gui.jobs.button_states import button_states_of
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lookup import job_with_task
-from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt, Timeline
@@ -114,7 +114,7 @@ def test_reading_that_later_frames_repeat_is_drawn_once(lab):
     for now_seconds, read_seconds in ((1, 1), (5, 1), (9, 9)):
         progress = MigrationProgress(TASK.id, read_seconds * 10**9, Phase.COPYING, 1, 0, 100 - read_seconds, 0, 0, 0)
         play(lab.bridge, lab.session, [Frame(now_seconds * 10**9, Pace(), migrations=(progress,))])
-    assert [column.tolist() for column in job.bytes_left.line(9.0)] == [[1, 9], [99, 91]]
+    assert [column.tolist() for column in job.readings.bytes_left.line(9.0)] == [[1, 9], [99, 91]]
 
 
 def test_sent_job_keeps_its_draft_and_isnt_sent_twice(lab):
@@ -224,7 +224,7 @@ def test_job_of_several_parts_runs_while_any_does_and_ends_as_the_worst():
 def test_failed_storage_move_does_not_count_as_moved(lab):
     job = MoveStorageJob(lab.bridge)
     phases = (JobPhase.DONE, JobPhase.FAILED, JobPhase.CANCELED, JobPhase.RUNNING)
-    job.parts = tuple(JobPart(None, None, "", phase) for phase in phases)
+    job.parts = JobParts(JobPart(None, None, "", phase) for phase in phases)
 
     assert job.activity() == "1 of 4 VMs have moved"
 

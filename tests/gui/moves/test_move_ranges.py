@@ -40,7 +40,6 @@ def test_a_guessed_blackout_is_told_up_to_its_slow_end(tmp_path):
         slow = replace(task, result=result)
         move = VmMove(vm.id, vm.name, vm.memory_bytes, task.target, MoveCourse.of_task(slow))
         job = SimpleNamespace(cluster=cluster, phase=JobPhase.DRAFTING, backend=SimpleNamespace(is_simulated=True))
-        job.remaining_risks = list
         job.harm = lambda: harm_of_moves(cluster, [slow])
         brief = with_moves(Brief("It can be drained", Rating.GOOD), [move], job)
         texts = [brief.summary] if brief.rating is Rating.WARNING else []

@@ -17,7 +17,7 @@ def open_failure(app: Application, page: str = "") -> FailureDialog:
 
 def forecast_text(qtbot: QtBot, dialog: FailureDialog) -> str:
     """Wait for the forecast, and return the answer with all its remarks."""
-    qtbot.waitUntil(lambda: dialog.job.has_current_forecast)
+    qtbot.waitUntil(lambda: dialog.job.trial_query.is_current)
     dialog.redraw()
     return dialog.answer.text
 

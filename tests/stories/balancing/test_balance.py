@@ -320,4 +320,4 @@ def test_skip_ahead_begins_each_round_right_after_the_one_before(story_of, tmp_p
     first, second = ([part.task for _, part in story.job.parts_of_round(number)] for number in (1, 2))
     idle_ns = min(task.asked_ns for task in second) - max(task.ended_ns for task in first)
     assert 0 <= idle_ns < 2 * NANOSECONDS
-    assert (story.job.ended_ns - story.job.began_ns) / NANOSECONDS == pytest.approx(plan.seconds, rel=0.1)
+    assert (story.job.times.ended_ns - story.job.times.began_ns) / NANOSECONDS == pytest.approx(plan.seconds, rel=0.1)

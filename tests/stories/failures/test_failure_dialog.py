@@ -245,7 +245,7 @@ def test_drive_failure_shows_the_pool_and_follows_its_repair(qtbot, furnished):
     measured_times, measured = _repair_curve(qtbot, dialog).measured
     assert (measured.max(), measured[-1]) == (pytest.approx(values[0], rel=0.05), 0)
     assert measured_times[-1] == pytest.approx(times[-1], rel=0.2)
-    retired_seconds = dialog.job.start_seconds + RETIRED_AFTER_SECONDS
+    retired_seconds = dialog.job.times.start_seconds + RETIRED_AFTER_SECONDS
     assert np.interp(retired_seconds - 1, measured_times, measured) == pytest.approx(measured.max())
 
 
@@ -285,7 +285,7 @@ def test_heartbeat_loss_lasts_until_it_is_restored(qtbot, furnished):
     assert "heartbeats in a row are lost" in forecast_text(qtbot, dialog)
     assert dialog.answer.brief.rating is Rating.WARNING
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: app.bridge.time_ns > dialog.job.began_ns + 2 * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns > dialog.job.times.began_ns + 2 * NANOSECONDS)
     assert (cluster.networks[MIGRATION].heartbeat_loss, dialog.job.phase) == (0.8, JobPhase.RUNNING)
     press(qtbot, dialog, "cancel job")
     qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.DONE)

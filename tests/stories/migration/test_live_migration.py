@@ -194,7 +194,7 @@ def test_graphs_stay_in_view_and_agree_with_the_engine_in_every_phase(
     pause(qtbot, dialog)
     qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     during, end_seconds = _verdict(dialog), float(graphs.memory.curve("Remaining").forecast[0][-1])
-    assert f"\n{round(end_seconds - dialog.job.now_seconds)} s left, " in during
+    assert f"\n{round(end_seconds - dialog.job.times.now_seconds)} s left, " in during
     assert_all_in_view()
     session.set_speed(FAST)
     session.play()

@@ -97,7 +97,7 @@ def test_percentage_of_a_compressed_pass_agrees_with_the_memory_left(qtbot, furn
     dialog = _open(app, vms=(vm.id,))
     app.session.set_speed(20.0)
     dialog.buttons.main.click()
-    qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.began_ns + 28 * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.times.began_ns + 28 * NANOSECONDS)
     pause(qtbot, dialog)
     progress = dialog.job.parts[0].progress
     share = 1 - progress.pass_left_memory_bytes / vm.assigned_bytes

@@ -174,7 +174,9 @@ def test_move_storage_counts_no_file_of_its_vm_for_other_vms(qtbot, furnished, t
 
     assert other_bytes() == [548 * GB]
     main_button(dialog).click()
-    qtbot.waitUntil(lambda: dialog.job.bytes_left.has_readings and " left, " in dialog.job.answer().figures_text)
+    qtbot.waitUntil(
+        lambda: dialog.job.readings.bytes_left.has_readings and " left, " in dialog.job.answer().figures_text
+    )
     assert other_bytes() == [548 * GB]
 
 

@@ -54,7 +54,7 @@ def opened(qtbot, app, command="node.drain"):
 def send(qtbot, app, dialog):
     app.session.set_speed(1.0)
     dialog.buttons.main.click()
-    qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.began_ns + 6 * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.times.began_ns + 6 * NANOSECONDS)
     app.session.pause()
     qtbot.waitUntil(lambda: dialog.job.question() is None)
     dialog.redraw()

@@ -153,10 +153,10 @@ def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished)
     assert [slot.ref for card in dialog.picture.cards for slot in card.slots if slot.is_new] == planned
     app.bridge.skip_to(round(2 * forecast_seconds) * 10**9)
     until_answer(qtbot, dialog, " in all")
-    times, left = job.bytes_left.line(job.now_seconds)
-    assert times[-1] == job.ended_ns / 10**9 == pytest.approx(forecast_seconds, rel=0.2)
+    times, left = job.readings.bytes_left.line(job.times.now_seconds)
+    assert times[-1] == job.times.ended_ns / 10**9 == pytest.approx(forecast_seconds, rel=0.2)
     assert left[0] > left[-1] == 0
-    assert np.interp(job.start_seconds + REBALANCE_AFTER_SECONDS, times, left) == pytest.approx(left[0], rel=0.01)
+    assert np.interp(job.times.start_seconds + REBALANCE_AFTER_SECONDS, times, left) == pytest.approx(left[0], rel=0.01)
     assert "add room for" in dialog.answer.brief.sentence
 
 
@@ -173,7 +173,7 @@ def _extend_fullest_volume(qtbot, app):
     volume = max(cluster_of(app).volumes.values(), key=lambda volume: volume.used_bytes / volume.size_bytes)
     dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend", RequestDialog)
     dialog.page["new size"].value = volume.size_bytes + TIB
-    qtbot.waitUntil(lambda: dialog.job.has_current_forecast)
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     dialog.redraw()
     gained = [part.size_bytes for part in dialog.picture.picture.parts if part.kind is SpacePartKind.GAINED]
     assert gained == [TIB]
@@ -194,7 +194,7 @@ def test_extension_of_a_witness_claims_no_free_space(qtbot, furnished):
     app = furnished(sample("article-lab"))
     witness = next(lun for lun in cluster_of(app).luns.values() if lun.use is LunUse.WITNESS)
     dialog = opened(app, Ref(Kind.LUN, witness.id), "volume.extend", RequestDialog)
-    qtbot.waitUntil(lambda: dialog.job.has_current_forecast)
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     dialog.redraw()
     assert [part.label for part in dialog.picture.picture.parts] == ["Use not known", "New space"]
     assert dialog.graph.view.title == "Size"

@@ -142,7 +142,7 @@ def test_both_graphs_of_a_move_end_with_it_although_the_clock_skips(qtbot, furni
     times, rates = dialog.graph.chart.curves[0].measured
     assert np.diff(times) @ rates[1:] == pytest.approx(size_bytes, rel=0.02)
     times, latencies = dialog.graph.upper_chart.curves[0].measured
-    assert times[latencies > 2 * latencies[-1]][-1] == in_seconds(dialog.job.ended_ns)
+    assert times[latencies > 2 * latencies[-1]][-1] == in_seconds(dialog.job.times.ended_ns)
 
 
 @pytest.mark.thorough

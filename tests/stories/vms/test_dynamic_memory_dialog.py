@@ -348,7 +348,9 @@ def test_paused_clock_shows_one_demand(qtbot, furnished):
     app = furnished(memory_record([vm]))
     dialog = opened(qtbot, app, "VM00")
     app.bridge.session.play()
-    until(qtbot, lambda: dialog.job.now_seconds > 30 and app.bridge.latest.vm_memory_demand_bytes[VM] > 2015 * MIB)
+    until(
+        qtbot, lambda: dialog.job.times.now_seconds > 30 and app.bridge.latest.vm_memory_demand_bytes[VM] > 2015 * MIB
+    )
     pause(qtbot, dialog)
     shown = format_bytes(last_value(dialog.graphs.chart, "Demand"))
     assert shown != format_bytes(2000 * MIB)
@@ -412,7 +414,7 @@ def test_restart_leads_and_the_figures_are_those_after_it(qtbot, furnished, is_d
     if is_dynamic:
         dialog.form.dynamic.control.click()
     dialog.form.startup.value = gigabytes * GIB
-    until(qtbot, lambda: dialog.job.draft.restarted_vms and dialog.job.has_current_forecast)
+    until(qtbot, lambda: dialog.job.draft.restarted_vms and dialog.job.forecast.is_current)
     dialog.redraw()
     brief = dialog.answer.brief
     assert (brief.sentence, brief.rating) == ("VM00 will restart", Rating.WARNING)

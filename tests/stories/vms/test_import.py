@@ -545,5 +545,5 @@ def test_import_on_a_realistic_cluster_leaves_the_mocks_equal_to_the_lab(
 def test_narrow_dialog_does_not_scroll_sideways(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     dialog = _open(qtbot, furnished(storage_record(_off(2))), exports / "VM00")
     dialog.resize(790, SIZE.height())
-    qtbot.waitUntil(lambda: dialog.job.has_current_forecast)
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
     qtbot.waitUntil(lambda: dialog.graphs.width() <= dialog.graphs.parentWidget().width() < 450)

@@ -62,7 +62,7 @@ class Importer:
         return drawn_text(self.dialog.guest_screen)
 
     def sends(self):
-        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.has_current_forecast)
+        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.forecast.is_current)
         self.dialog.accept()
         self.qtbot.waitUntil(lambda: self.dialog.job.copied_share > 0)
         pause(self.qtbot, self.dialog)
@@ -115,7 +115,7 @@ def test_copy_that_stays_off_gets_its_sid_with_a_later_start(qtbot, furnished):
     assert (user.pair.original.state, user.pair.copy.state, user.changes[2]) == ("Deleted", "Off", IdChange.COMING)
     user.waits(120, StartVm(1))
     assert user.changes[2] is IdChange.NEW
-    user.app.window.context.past.look_at(user.dialog.job.began_ns + NANOSECONDS // 1000)
+    user.app.window.context.past.look_at(user.dialog.job.times.began_ns + NANOSECONDS // 1000)
     qtbot.waitUntil(lambda: user.bridge.is_in_past)
     assert (user.pair.copy.state, user.changes[2]) == ("Being copied", IdChange.COMING)
 

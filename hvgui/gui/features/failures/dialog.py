@@ -93,7 +93,7 @@ class FailureDialog(JobDialog[FailureJob]):
         job = self.job
         if job.phase is JobPhase.DRAFTING:
             return forecast_answer(job, self._view.health.caveat)
-        basis = (job.began_ns, job.cluster.chaos, job.repairs())
+        basis = (job.times.began_ns, job.cluster.chaos, job.repairs())
         kept = self._outage_answer
         if kept is None or kept[0] != basis or not kept[1].is_of(job.harm_since_sent()):
             kept = self._outage_answer = (basis, OutageAnswer(job))

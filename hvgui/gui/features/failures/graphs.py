@@ -167,7 +167,7 @@ class FailureGraphs(QWidget):
 
     def _draw_outage(self) -> None:
         job = self._job
-        began_ns = job.began_ns or 0
+        began_ns = job.times.since_ns
         overloaded = [statement.node for statement in job.lasting_overloads() if statement.node is not None]
         marks = dict.fromkeys(overloaded, _overloaded_mark())
         harm = job.harm_since_sent()
@@ -236,7 +236,7 @@ class FailureGraphs(QWidget):
         if job.account is None or not job.account.vms:
             awaits_losses = bool(trial.network_losses) and not job.network_losses
             return awaits_losses or any(outage.vms for outage in trial.outages)
-        return not job.recovery.has_answer and job.bridge.time_ns - (job.began_ns or 0) < _TRIAL_SHOWN_NS
+        return not job.recovery.has_answer and job.bridge.time_ns - job.times.since_ns < _TRIAL_SHOWN_NS
 
     def _forecast(self) -> RecoveryForecast:
         """Return the recovery, and when the trial has got each VM's network back, unless the lab is past that."""
@@ -244,7 +244,7 @@ class FailureGraphs(QWidget):
         forecast = job.recovery.forecast
         if job.trial is None or not job.phase.is_active or not job.network_losses:
             return forecast
-        began_ns = job.began_ns or 0
+        began_ns = job.times.since_ns
         lasting = {loss.vm for loss in job.network_losses if loss.is_lasting}
         courses = {}
         for loss in job.trial.network_losses:
@@ -258,12 +258,12 @@ class FailureGraphs(QWidget):
 
     def _coming_partition(self) -> StateSpan | None:
         job = self._job
-        if not job.draft.sides or job.began_ns is None:
+        if not job.draft.sides or job.times.began_ns is None:
             return None
         ended_ns = None
         if job.draft.back_after_seconds is not None:
-            ended_ns = job.began_ns + nanoseconds(job.draft.back_after_seconds)
-        return StateSpan(SpanState.DOWN, job.began_ns, ended_ns)
+            ended_ns = job.times.began_ns + nanoseconds(job.draft.back_after_seconds)
+        return StateSpan(SpanState.DOWN, job.times.began_ns, ended_ns)
 
     def _show_trial(self, trial: FailurePreview, elapsed_ns: int) -> None:
         if self._trial_account is None or self._trial_account[0] is not trial:

@@ -28,7 +28,8 @@ from hvgui.exchange.reports.incident_chart import is_growing
 from hvgui.gui.features.failures.draft import FailureDraft
 from hvgui.gui.features.failures.modes import RANDOM
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.noted_line import NotedLine
+from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import cpu_shares
@@ -61,7 +62,6 @@ class FailureJob(Job[FailureDraft]):
     send_text = "&Simulate failure"
     cancel_text = "Res&tore now"
     again_text = "&Another failure"
-    ends_without_bytes_left = False
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
@@ -76,6 +76,8 @@ class FailureJob(Job[FailureDraft]):
         self.recovery.changed.connect(self._on_recovery)
         self.account: IncidentAccount | None = None
         """The outages that the failure has caused so far, merged into one."""
+        self.unprotected_line = NotedLine()
+        """The pool's data that has lacked a copy since the failure. Some may be left when the job is over."""
         self._outages: Sequence[IncidentAccount] = ()
         self._outage_keys: set[str] = set()
         self._vms_of_account: set[VmId | None] = set()
@@ -93,11 +95,11 @@ class FailureJob(Job[FailureDraft]):
     def of_task(cls, bridge: Bridge, task: Task) -> Self:
         """Return the job of the outage in which a VM has failed over."""
         job = cls(bridge)
-        job.parts = (JobPart(None, None, bridge.task_log.vm_name_of(task), JobPhase.DONE),)
-        job.began_ns = task.asked_ns
+        job.parts = JobParts([JobPart(None, None, bridge.task_log.vm_name_of(task), JobPhase.DONE)])
+        job.times.began_ns = task.asked_ns
         for outage in bridge.account.what_happened().outages:
             if outage.began_ns <= task.asked_ns and any(vm.vm == task.vm for vm in outage.vms):
-                job.began_ns = outage.began_ns
+                job.times.began_ns = outage.began_ns
                 job._outage_keys = {outage.key}
         job._read_account()
         job._is_over = job.account is None or not is_growing(job.account)
@@ -116,7 +118,7 @@ class FailureJob(Job[FailureDraft]):
 
     def has_task(self, task: Task | Operation) -> bool:
         if isinstance(task, Operation) and task.request == "repair-volume" and self.draft.drives and self.parts:
-            return (self.began_ns or 0) <= task.asked_ns <= (self.ended_ns or task.asked_ns)
+            return self.times.since_ns <= task.asked_ns <= (self.times.ended_ns or task.asked_ns)
         if not isinstance(task, Task) or task.kind is not TaskKind.FAILOVER or self.account is None:
             return False
         if task.asked_ns < self.account.began_ns or task.asked_ns > (self.account.ended_ns or task.asked_ns):
@@ -134,17 +136,12 @@ class FailureJob(Job[FailureDraft]):
         wait_seconds = self.draft.back_after_seconds or 0.0
         return PreviewQuestion(self.draft.requests, (UnprotectedBytes(),), min_seconds=wait_seconds)
 
-    def set_draft(self, draft: FailureDraft) -> None:
-        if self.phase is JobPhase.DRAFTING and draft.requests != self.draft.requests:
+    def prepare_for(self, draft: FailureDraft) -> None:
+        if draft.requests != self.draft.requests:
             self.draft = draft
             self.trial_failure = ""
             self.trial_query.watch(is_wanted=self._wants_trial)
             self.trial_query.ask()
-        super().set_draft(draft)
-
-    @property
-    def has_current_forecast(self) -> bool:
-        return self.trial_query.is_current
 
     def forecast_harm(self) -> Harm | None:
         if self.trial is None or not self.trial_query.is_current:
@@ -183,6 +180,7 @@ class FailureJob(Job[FailureDraft]):
     def begin(self, draft: FailureDraft) -> None:
         if not self.trial_query.is_current:
             self.trial = None
+        self.unprotected_line = NotedLine()
         self._outage_keys = set()
         self._recovery_end_ns = None
         self._is_over = False
@@ -197,7 +195,7 @@ class FailureJob(Job[FailureDraft]):
         super().update()
 
     def _read_account(self) -> None:
-        if self.began_ns is None:
+        if self.times.began_ns is None:
             self.account = None
             self._outages = ()
             return
@@ -225,7 +223,7 @@ class FailureJob(Job[FailureDraft]):
     def _harm_so_far(self) -> Harm:
         if any(part.refusal for part in self.parts):
             return Harm(fails=True)
-        foreseen = NO_HARM if self.trial is None else self.trial.harm.beginning_at(self.began_ns or 0)
+        foreseen = NO_HARM if self.trial is None else self.trial.harm.beginning_at(self.times.since_ns)
         staying_down = None
         if self.phase.is_active:
             staying_down = {entry.vm for entry in foreseen.vms if entry.is_lasting}
@@ -249,7 +247,7 @@ class FailureJob(Job[FailureDraft]):
 
     def _belongs_to_job(self, outage: IncidentAccount) -> bool:
         """Return whether a part of an outage has failed since the job began. The outage itself may be older."""
-        began_ns = self.began_ns or 0
+        began_ns = self.times.since_ns
         is_of_lab = outage.is_simulated or self.bridge.following is not None
         return is_of_lab and any(part.spans and part.spans[0].began_ns >= began_ns for part in outage.parts)
 
@@ -275,7 +273,7 @@ class FailureJob(Job[FailureDraft]):
     def _is_still_reacting(self) -> bool:
         if self.draft.is_lasting:
             # The answer to a request can arrive one frame before the changes that it has made.
-            return bool(self.repairs()) or self.bridge.time_ns <= (self.began_ns or 0)
+            return bool(self.repairs()) or self.bridge.time_ns <= self.times.since_ns
         if not self.backend.is_simulated:
             return self.account is not None and is_growing(self.account)
         if self._recovery_end_ns is None or self._is_pool_repairing:
@@ -292,7 +290,7 @@ class FailureJob(Job[FailureDraft]):
 
     def _notice_undo(self) -> None:
         """Detect that the failure was undone, for a job without a request or a task, which the backend can't check."""
-        if self.began_ns is None or self.draft.requests or self.bridge.is_in_past:
+        if self.times.began_ns is None or self.draft.requests or self.bridge.is_in_past:
             return
         self._read_account()
         if self.account is None:
@@ -342,7 +340,7 @@ class FailureJob(Job[FailureDraft]):
         if not self.draft.drives:
             return False
         # The answer to a request can arrive one frame before the changes that it has made.
-        has_just_begun = self.bridge.time_ns <= (self.began_ns or 0)
+        has_just_begun = self.bridge.time_ns <= self.times.since_ns
         return has_just_begun or self.retirement_ns is not None or bool(self.repair.bytes_per_second)
 
     def _repair_end_ns(self) -> int:
@@ -358,9 +356,10 @@ class FailureJob(Job[FailureDraft]):
             return
         waits_until_ns = self.retirement_ns or 0
         if self.draft.back_after_seconds is not None:
-            back_ns = (self.began_ns or 0) + nanoseconds(self.draft.back_after_seconds)
+            back_ns = self.times.since_ns + nanoseconds(self.draft.back_after_seconds)
             waits_until_ns = min(waits_until_ns, back_ns)
-        self.bytes_left.add(self.now_seconds, self.unprotected_bytes, waits_until_seconds=in_seconds(waits_until_ns))
+        now_seconds = self.times.now_seconds
+        self.unprotected_line.add(now_seconds, self.unprotected_bytes, waits_until_seconds=in_seconds(waits_until_ns))
 
     # Restoring
 

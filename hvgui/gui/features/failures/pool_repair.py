@@ -50,8 +50,8 @@ def repair_view(job: FailureJob) -> GraphView:
 
 
 def _curves(job: FailureJob) -> list[Curve]:
-    times, values = job.bytes_left.line(job.now_seconds)
+    times, values = job.unprotected_line.line(job.times.now_seconds)
     if job.phase is JobPhase.DRAFTING:
-        times = np.array([work_span(job)[0], job.now_seconds])
+        times = np.array([work_span(job)[0], job.times.now_seconds])
         values = np.full(2, job.unprotected_bytes)
     return [plain_curve((times, values), forecast_line(job, UnprotectedBytes()), name="Left")]

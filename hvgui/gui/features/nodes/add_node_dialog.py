@@ -30,6 +30,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.job_forecast import SentForecast
 from hvgui.gui.model.objects import Ref, node_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import vbox
@@ -85,7 +86,7 @@ class AddNodeJob(RequestJob):
     operation_requests = ("add-node",)
     send_text = "&Add node"
     again_text = "&Add another"
-    keeps_sent_forecast = False
+    sent_forecast = SentForecast.RENEW
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
@@ -96,14 +97,13 @@ class AddNodeJob(RequestJob):
         self._sent_verdict: Remark | None = None
         """It's shown instead of the verdict on the result, until that has arrived."""
 
-    def set_draft(self, draft: Draft) -> None:
-        if self.phase is JobPhase.DRAFTING and isinstance(draft, ServerDraft):
+    def prepare_for(self, draft: Draft) -> None:
+        if isinstance(draft, ServerDraft):
             server = draft.server
             self._planned = add_node_draft.brought_in(server, self.cluster).nodes[server.node(self.cluster)]
             self._joins = server.adds
             self._outcome = add_node_draft.outcome(server, self.cluster)
             self._consequences = add_node_draft.consequences(server, self.cluster)
-        super().set_draft(draft)
 
     def begin(self, draft: Draft) -> None:
         self._sent_verdict = self._verdict()
@@ -172,15 +172,14 @@ class AddNodeJob(RequestJob):
         rating = Rating.UNKNOWN if verdict.value is VerdictValue.UNKNOWN else Rating.IN_PROGRESS
         return Remark(rating, _verdict_text(verdict, self._name))
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         return tr("{node} will join the cluster" if self._joins else "{node} will be created", node=self._name)
 
-    def promising(self, time: str, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
+    def promising(self, remarks: Iterable[Remark], details: Iterable[Detail]) -> Brief:
         verdict = self._verdict()
         if verdict is not None and verdict.rating is Rating.UNKNOWN:
             remarks = (*remarks, verdict)
-        return super().promising(time, remarks, details)
+        return super().promising(remarks, details)
 
     def notes(self) -> Iterator[str]:
         verdict = self._verdict()

@@ -64,12 +64,11 @@ class ShutdownJob(RequestJob):
     _is_one_step = False
     """Whether all memory is freed at the same moment."""
 
-    def set_draft(self, draft: Draft) -> None:
+    def prepare_for(self, draft: Draft) -> None:
         for request in draft.wanted:
-            if self.phase is JobPhase.DRAFTING and isinstance(request, ShutDownCluster):
+            if isinstance(request, ShutDownCluster):
                 running = (vm for vm in self.cluster.vms.values() if vm.state.holds_memory)
                 self._is_one_step = request.stop_action is StopAction.TURN_OFF or len(list(islice(running, 2))) < 2
-        super().set_draft(draft)
 
     def next_step(self) -> NextStep | None:
         if StartCluster().refusals(self.cluster):
@@ -134,7 +133,7 @@ class ShutdownJob(RequestJob):
 
     def follow(self, frame: Frame) -> None:
         del frame
-        self.bytes_left.add(self.now_seconds, self._memory_bytes)
+        self.readings.bytes_left.add(self.times.now_seconds, self._memory_bytes)
 
     def views(self) -> list[GraphView]:
         if self._is_one_step:
@@ -146,13 +145,13 @@ class ShutdownJob(RequestJob):
         ]
 
     def _curves(self) -> list[Curve]:
-        times, values = self.bytes_left.line(self.now_seconds)
+        times, values = self.readings.bytes_left.line(self.times.now_seconds)
         whole_bytes = values.max(initial=self._memory_bytes)
-        measured = np.append([work_span(self)[0], self.start_seconds], times), np.append([whole_bytes] * 2, values)
+        start = self.times.start_seconds
+        measured = np.append([work_span(self)[0], start], times), np.append([whole_bytes] * 2, values)
         forecast = self._lab_forecast
         if forecast is None or self.phase.is_over:
             return [plain_curve(measured, EMPTY_LINE)]
-        start = self.start_seconds
         vms = self.cluster.vms
         drops = []
         for task in forecast.tasks:

@@ -90,6 +90,7 @@ class ExtendJob(RequestJob):
         self.place = StoragePlace(None, extension.lun.id)
         if extension.volume is not None:
             self.place = StoragePlace(extension.volume.id)
+        self.relieved_place = self.place
         self.after = extension.cluster_afterward()
         self._old_size = place_size(self.cluster, self.place)
 
@@ -101,17 +102,16 @@ class ExtendJob(RequestJob):
         if not exists(bridge.cluster, ref):
             return None
         job = cls(bridge, ref)
-        job.adopt_operation(operation)
+        job.adopt(operation)
         return job
 
-    def set_draft(self, draft: Draft) -> None:
-        if self.phase is JobPhase.DRAFTING and exists(self.cluster, self.ref):
+    def prepare_for(self, draft: Draft) -> None:
+        if exists(self.cluster, self.ref):
             extension = _unchanged(self.cluster, self.ref)
             for request in draft.requests:
                 if isinstance(request, ExtendVolume | ExtendLun) and not draft.obstacle:
                     extension = request.extension(self.cluster)
             self._plan(extension)
-        super().set_draft(draft)
 
     def views(self) -> list[GraphView]:
         extension = self.extension
@@ -138,10 +138,6 @@ class ExtendJob(RequestJob):
             for vm in vms
             for disk in vm.disks
         )
-
-    @property
-    def relieved_place(self) -> StoragePlace:
-        return self.place
 
     def freed_places(self) -> list[StoragePlace]:
         return [self.place]
@@ -171,8 +167,7 @@ class ExtendJob(RequestJob):
             return ""
         return tr(template, vms=few_names(names), are=plural(len(names), "is", "are"))
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         if self.extension.is_pool_space_known or not is_imported(self.cluster):
             return tr("{name} grows, and stays online", name=self.extension.name)
         san = self.cluster.sans[self.extension.lun.san].name

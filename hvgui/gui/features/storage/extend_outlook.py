@@ -33,7 +33,7 @@ _POINTS = 40
 
 def outlook_view(job: Job[Any], before: PlaceSize, after: PlaceSize, past: PastUse) -> GraphView:
     """Return the used space with its trend. Without a trend, it shows how fast the use may grow, and guesses none."""
-    now = job.start_seconds
+    now = job.times.start_seconds
     if past.trend is None:
         days = _YEAR_DAYS
         used = _allowed_growth(now, before, after)
@@ -57,7 +57,7 @@ def outlook_view(job: Job[Any], before: PlaceSize, after: PlaceSize, past: PastU
 
 def unread_use_view(job: Job[Any], extension: LunExtension, use: SpaceUse) -> GraphView:
     """Return the size above a band for the used space, of which only the VMs' disk files are known."""
-    span = (job.start_seconds - SECONDS_BEFORE, job.start_seconds + SECONDS_BEFORE / 2)
+    span = (job.times.start_seconds - SECONDS_BEFORE, job.times.start_seconds + SECONDS_BEFORE / 2)
     files_bytes = use.detached_bytes + sum(space.total_bytes - space.memory_bytes for space in use.vms)
     old_bytes = np.nan if extension.is_old_size_assumed else extension.old_bytes
     files = Curve(tr("Known files"), ColorRole.MAIN, (np.array(span), np.full(2, float(files_bytes))), filled=True)
@@ -98,7 +98,7 @@ def _past_line(now: float, days_ahead: float, used_bytes: int, past: PastUse) ->
 
 def _size_curve(job: Job[Any], span: Span, old_bytes: float, new_bytes: int) -> Curve:
     """The new size is dashed until the volume has it."""
-    times = np.array([span[0], job.start_seconds, job.start_seconds, span[1]])
+    times = np.array([span[0], job.times.start_seconds, job.times.start_seconds, span[1]])
     sizes = np.array([old_bytes, old_bytes, new_bytes, new_bytes], dtype=float)
     if job.phase is JobPhase.DONE:
         return Curve(tr("Size"), ColorRole.THIRD, (times, sizes))

@@ -39,7 +39,7 @@ def _watches(user: Newcomer, dialog: JobDialog, chart: LiveChart) -> float:
         dialog.redraw()
         assert all(step.state is StepState.CURRENT for step in steps.steps if steps.caption_of(step))
     assert job.phase is JobPhase.DONE
-    assert chart.drawing.end_seconds > job.began_seconds + seconds
+    assert chart.drawing.end_seconds > job.times.began_seconds + seconds
     return seconds
 
 

@@ -29,6 +29,7 @@ from hvgui.requests.storage.extend_volume import ExtendVolume
 from tests.harness.answers.harmed_labs import CONDITIONS, DRAINED, SUBJECT, RealCourse, pool_lab, san_lab
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.long_form import IS_LONG
+from tests.harness.window.job_forecasts import has_current_forecast
 from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 
 VM = vm_ref(SUBJECT)
@@ -95,7 +96,7 @@ def _opened(qtbot, app, command, subject, fill=None):
     if fill is not None:
         fill(dialog)
     job = dialog.job
-    qtbot.waitUntil(lambda: not job.draft.is_checking and (job.draft.obstacle or job.has_current_forecast))
+    qtbot.waitUntil(lambda: not job.draft.is_checking and (job.draft.obstacle or has_current_forecast(job)))
     dialog.redraw()
     return dialog
 

@@ -73,10 +73,10 @@ class LoadDialog(JobDialog[LoadJob]):
 
     def draw(self):
         job = self.job
-        times, _, wanted, *_ = history_of(self.bridge).vm_series(self.vm.id, job.now_seconds - 180)
+        times, _, wanted, *_ = history_of(self.bridge).vm_series(self.vm.id, job.times.now_seconds - 180)
         curve = Curve("Load", ColorRole.MAIN, (times, wanted), job.forecast.line(job.metric), filled=True)
         limits = (LimitLine(1.0, "Maximum"),)
-        self.chart.show_curves((curve,), job.now_seconds, began_seconds=job.began_seconds, limits=limits)
+        self.chart.show_curves((curve,), job.times.now_seconds, began_seconds=job.times.began_seconds, limits=limits)
 
 
 @pytest.fixture
@@ -95,12 +95,12 @@ def test_main_button_starts_the_clock_and_the_solid_line_grows_over_the_forecast
     dialog.bridge.session.set_speed(10)
     press(qtbot, dialog)
     assert_moves(qtbot, dialog.chart)
-    qtbot.waitUntil(lambda: dialog.job.now_seconds > dialog.job.began_seconds + 2)
+    qtbot.waitUntil(lambda: dialog.job.times.now_seconds > dialog.job.times.began_seconds + 2)
     pause(qtbot, dialog)
     assert dialog.isVisible()
     assert np.array_equal(dialog.job.forecast.line(dialog.job.metric)[0], times)
     assert last_value(dialog.chart, "Load") == pytest.approx(forecast[-1]) == pytest.approx(0.9)
-    assert all(at >= dialog.job.now_seconds for at in dialog.chart.drawing.lines[1][0])
+    assert all(at >= dialog.job.times.now_seconds for at in dialog.chart.drawing.lines[1][0])
 
 
 @pytest.mark.thorough

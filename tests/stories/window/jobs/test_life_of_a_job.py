@@ -44,6 +44,7 @@ from hvgui.requests.vms.snapshots import CancelSnapshot, DeleteSnapshot, TakeSna
 from tests.harness.inventories.collected_inventories import cluster_of
 from tests.harness.inventories.realistic_inventory import realistic_inventory
 from tests.harness.window.cut_text import cut_texts
+from tests.harness.window.job_forecasts import has_current_forecast
 from tests.harness.window.live_dialogs import assert_in_view, blue_buttons, chart_of
 from tests.harness.window.lockstep import PATIENCE_SECONDS
 from tests.harness.window.screens import LAPTOP, assert_on_screen, use_screen
@@ -261,7 +262,7 @@ class JobUser:
         return self.dialog.job
 
     def waits_for_forecast(self):
-        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and self.dialog.job.has_current_forecast)
+        self.qtbot.waitUntil(lambda: self.dialog.buttons.main.isEnabled() and has_current_forecast(self.dialog.job))
 
     def sends(self):
         """Return the job's first task or operation, a second after its start and with the clock paused."""
@@ -270,7 +271,7 @@ class JobUser:
         self.app.session.set_speed(2.0)
         self.dialog.buttons.main.click()
         assert job.phase is JobPhase.SENT
-        self.qtbot.waitUntil(lambda: self.app.bridge.time_ns >= job.began_ns + NANOSECONDS)
+        self.qtbot.waitUntil(lambda: self.app.bridge.time_ns >= job.times.began_ns + NANOSECONDS)
         self.pauses()
         assert job.phase is JobPhase.RUNNING
         return next((part.work for part in job.parts if part.work is not None), None)
@@ -386,7 +387,7 @@ def test_job_goes_through_every_phase(user, qtbot):
     assert user.dialog.buttons.powershell.commands == commands
 
     # Esc leaves the past before it closes anything.
-    app.window.context.past.look_at(job.began_ns + NANOSECONDS)
+    app.window.context.past.look_at(job.times.began_ns + NANOSECONDS)
     qtbot.waitUntil(lambda: app.bridge.is_in_past)
     assert not user.dialog.buttons.main.isEnabled()
     assert not user.dialog.buttons.again.isEnabled()
@@ -395,7 +396,7 @@ def test_job_goes_through_every_phase(user, qtbot):
     assert job.phase is JobPhase.DONE
 
     # Undone. A migration of the drain that was stopped before may still be running.
-    began_ns = job.began_ns
+    began_ns = job.times.began_ns
     user.presses(Qt.Key.Key_Z, Qt.KeyboardModifier.ControlModifier)
     qtbot.waitUntil(lambda: job.phase is JobPhase.DRAFTING)
     assert all(other.asked_ns < began_ns for other in app.bridge.cluster.tasks.values())

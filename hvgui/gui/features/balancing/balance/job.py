@@ -81,10 +81,6 @@ class BalanceJob(Job[BalanceDraft]):
         return tr("Balance")
 
     @property
-    def has_current_forecast(self) -> bool:
-        return not self.draft.is_checking
-
-    @property
     def time_range(self) -> TimeRange | None:
         if self.phase is not JobPhase.DRAFTING:
             return None
@@ -142,13 +138,10 @@ class BalanceJob(Job[BalanceDraft]):
             return str(READ_ONLY)
         return super().why_not_send()
 
-    def send(self) -> None:
-        if self.backend.is_simulated:
-            super().send()
-        elif not self.why_not_send():
-            rounds = range(1, self.draft.rounds + 1)
-            stages = (tuple(request_for_move(move) for move in self.draft.moves if move.round == n) for n in rounds)
-            self.bridge.hand_to_lab(WantedRehearsal(stages=tuple(stages)))
+    def rehearsal(self) -> WantedRehearsal:
+        rounds = range(1, self.draft.rounds + 1)
+        stages = (tuple(request_for_move(move) for move in self.draft.moves if move.round == n) for n in rounds)
+        return WantedRehearsal(stages=tuple(stages))
 
     def begin(self, draft: BalanceDraft) -> None:
         self.round = 1

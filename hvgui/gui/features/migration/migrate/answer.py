@@ -33,6 +33,7 @@ from hvgui.gui.features.migration.migrate.speed import has_assumed_link, speed_t
 from hvgui.gui.jobs.figures import speed, time_left
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.rated_answer import remaining_risks
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
@@ -208,7 +209,7 @@ def _with_unread_facts(job: MigrateJob, brief: Brief) -> Brief:
     """Repeat what the forecast has only assumed, because a success in the lab rests on that too."""
     if not job.phase.is_over or not job.backend.is_simulated:
         return brief
-    if brief.rating is Rating.GOOD and job.remaining_risks():
+    if brief.rating is Rating.GOOD and remaining_risks(job):
         brief = replace(brief, outcome="")  # It would say that clients didn't notice.
     moved = {part.vm for part in job.parts if part.phase is JobPhase.DONE}
     plans = (plan for plan in job.draft.troubled_plans if plan.vm in moved)
@@ -286,12 +287,12 @@ def _of_several_sent(job: MigrateJob) -> Brief:
 def _progress_of_several(job: MigrateJob) -> Brief:
     parts_left = [part for part in job.parts if part.phase.is_active]
     moving = sum(part.task is not None and part.task.state is TaskState.RUNNING for part in parts_left)
-    moved = sum(part.phase is JobPhase.DONE for part in job.parts)
+    moved = job.parts.count_in(JobPhase.DONE)
     figures = [Figure(tr("{moved} of {count}", moved=moved, count=job.due_count), tr("moved"))]
     if (end_ns := job.expected_end_ns()) is not None:
         figures.insert(0, time_left(in_seconds(end_ns - job.bridge.time_ns)))
     queue = tr("{moving} in progress, {queued} queued.", moving=moving, queued=len(parts_left) - moving)
-    if canceled := sum(part.phase is JobPhase.CANCELED for part in job.parts):
+    if canceled := job.parts.count_in(JobPhase.CANCELED):
         queue += " " + counted(canceled, "{count} was canceled.", "{count} were canceled.")
     headline = counted(len(job.parts), "Moving {count} VM", "Moving {count} VMs")
     if 0 < moving < len(parts_left):

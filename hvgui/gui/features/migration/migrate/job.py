@@ -21,6 +21,7 @@ from hvgui.gui.graphs.migration_scene import MigrationScene, metrics_of
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.job_forecast import SentForecast
 from hvgui.gui.moves.move import MoveCourse
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
@@ -47,7 +48,7 @@ class MigrateJob(Job[MigrateDraft]):
     send_text = "&Migrate"
     cancel_text = "&Cancel migration"
     again_text = "N&ew migration"
-    keeps_sent_forecast = False  # The dashed lines follow whatever happens meanwhile, such as a link that slows down.
+    sent_forecast = SentForecast.RENEW
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
@@ -207,7 +208,7 @@ class MigrateJob(Job[MigrateDraft]):
         return None
 
     def _awaited_tasks(self) -> tuple[TaskId, ...]:
-        running = tuple(part.task.id for part in self.parts if part.task is not None and part.phase.is_active)
+        running = tuple(task.id for task in self.running_tasks())
         if len(running) > _MAX_AWAITED:
             return ()
         return running
@@ -364,4 +365,4 @@ class MigrateJob(Job[MigrateDraft]):
         measured_job = self.bridge.session.measured_work.migration(task.vm, task.asked_ns)
         if measured_job is None:
             return None
-        return MeasuredMigration(measured_job, self.cluster, self.now_seconds)
+        return MeasuredMigration(measured_job, self.cluster, self.times.now_seconds)

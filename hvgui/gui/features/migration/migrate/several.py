@@ -72,7 +72,7 @@ def vm_worth_showing(job: MigrateJob) -> VmId:
     if job.phase is JobPhase.DRAFTING:
         candidates = [request.vm for request in job.draft.requests]
     else:
-        tasks = [part.task for part in job.parts if part.task is not None]
+        tasks = job.parts.tasks
         candidates = [task.vm for task in tasks if task.state is TaskState.RUNNING]
     if not candidates or job.shown_vm in candidates:
         return job.shown_vm

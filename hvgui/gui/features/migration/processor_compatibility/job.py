@@ -25,7 +25,7 @@ class CompatibilityJob(RequestJob):
 
     send_text = "&Restart"
     cancel_text = "Ca&ncel the change"
-    cancels_all_parts = False
+    cancel_all_text = cancel_text  # The shutdown and the start are carried out all the same.
     again_text = ""
     _is_shut_down = False
     _is_skipping = False
@@ -40,12 +40,8 @@ class CompatibilityJob(RequestJob):
 
     # Its rounds
 
-    def send(self) -> None:
-        if self.backend.is_simulated:
-            super().send()
-        elif not self.why_not_send():
-            stages = tuple((request,) for request in self.draft.requests)
-            self.bridge.hand_to_lab(WantedRehearsal(stages=stages))
+    def rehearsal(self) -> WantedRehearsal:
+        return WantedRehearsal(stages=tuple((request,) for request in self.draft.requests))
 
     def begin(self, draft: Draft) -> None:
         self._is_shut_down = False
@@ -105,8 +101,7 @@ class CompatibilityJob(RequestJob):
 
     # Its words
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         return tr("{vm} is unavailable while it restarts", vm=self._name)
 
     @property

@@ -142,4 +142,4 @@ class DrainDialog(MovesDialog[DrainJob]):
         if expected_ends:
             forecast = remaining_count(len(moves), expected_ends, *span)
             curves.append(Curve(tr("Forecast"), ColorRole.LIMIT, forecast=forecast, keeps_forecast=True))
-        self.count_chart.show_curves(curves, job.now_seconds, began_seconds=start_seconds, span=span)
+        self.count_chart.show_curves(curves, job.times.now_seconds, began_seconds=start_seconds, span=span)

@@ -24,6 +24,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.next_step import NextStep
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.model.job_forecast import SentForecast
 from hvgui.gui.model.live_query import user_changes
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.moves.move import MoveCourse, VmMove
@@ -103,7 +104,7 @@ class DrainJob(Job[DrainDraft]):
     send_text = "&Drain"
     cancel_text = "S&top draining"
     again_text = "Drain an&other"
-    keeps_sent_forecast = False
+    sent_forecast = SentForecast.RENEW
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
@@ -162,11 +163,10 @@ class DrainJob(Job[DrainDraft]):
 
     # From one phase to the next
 
-    def set_draft(self, draft: DrainDraft) -> None:
-        if self.phase is JobPhase.DRAFTING and draft.checks != self.draft.checks:
+    def prepare_for(self, draft: DrainDraft) -> None:
+        if draft.checks != self.draft.checks:
             warned = (check.request for check in draft.checks if check.problems and not blockers(check.problems))
             self._risks = risks_of_vms(self.cluster, warned)
-        super().set_draft(draft)
 
     def begin(self, draft: DrainDraft) -> None:
         self._vms_at_start = tuple(vm.id for vm in self.vms_to_move())
@@ -176,9 +176,9 @@ class DrainJob(Job[DrainDraft]):
         self._expected = {vm: (node, course.delayed(delay_ns)) for vm, (node, course) in self._expected.items()}
         super().begin(draft)
 
-    def adopt_operation(self, operation: Operation) -> None:
-        super().adopt_operation(operation)
-        node = None if operation.node is None else self.cluster.nodes.get(operation.node)
+    def adopt(self, work: Task | Operation) -> None:
+        super().adopt(work)
+        node = self.cluster.nodes.get(self.nodes[0]) if self.nodes else None
         # Once the node works again, the VMs on it aren't those that the drain has left behind.
         if self.phase.is_active or (node is not None and not node.takes_vms):
             self._vms_at_start = tuple(vm.id for vm in self.vms_to_move())
@@ -324,12 +324,12 @@ class DrainJob(Job[DrainDraft]):
 
     def _tasks(self) -> dict[VmId, Task]:
         """Return the last migration of each VM since the job began, the earliest first."""
-        if self.began_ns is None:
+        if self.times.began_ns is None:
             return {}
         drain = self.measured_drain
         if drain is not None:
             return {job.task.vm: _as_measured(job) for job in self.bridge.session.measured_work.moves_of(drain)}
-        began_ns = min((work.asked_ns for work in self.operations), default=self.began_ns)
+        began_ns = min((work.asked_ns for work in self.operations), default=self.times.began_ns)
         if self.backend.is_simulated:
             tasks = [*self.bridge.task_log.ended_since(began_ns), *self.cluster.tasks.values()]
         else:

@@ -82,7 +82,7 @@ def result_dialog(context: CommandContext) -> Steps:
             return dialog
     if not isinstance(job, MaintenanceJob):
         job = MaintenanceJob(context.bridge)
-        job.adopt_operation(operation)
+        job.adopt(operation)
     return (yield from dialog_of_job(job, context))
 
 

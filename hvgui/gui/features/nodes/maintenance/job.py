@@ -23,6 +23,7 @@ from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForec
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.lab_backend import LabBackend
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import WantedRehearsal
@@ -80,6 +81,11 @@ class MaintenanceDraft(Draft):
         """What the night does to VMs. None: it hasn't been simulated yet."""
         return None if self.forecast is None else harm_of_night(self.forecast.night, self.forecast.findings)
 
+    def faults(self) -> tuple[Remark, ...]:
+        findings = () if self.forecast is None else self.forecast.findings
+        notes = (finding for finding in findings if finding.kind is FindingKind.NOTE)
+        return tuple(Remark(note.rating, note.text) for note in notes if note.rating.is_trouble)
+
     def not_checked(self, cluster: Cluster) -> tuple[str, ...]:
         del cluster
         return () if self.forecast is None else self.forecast.not_checked
@@ -108,6 +114,18 @@ def playing_speed(forecast: MaintenanceForecast) -> float:
     return max(1.0, float(f"{forecast.night.seconds / _PLAYING_SECONDS:.1g}"))
 
 
+class _NightBackend(LabBackend):
+    """Schedules the settings and the maintenance for the start of the window. The lab makes them one undo step."""
+
+    def _submit(self, request: Request) -> Future[Receipt]:
+        draft: MaintenanceDraft = self._job.draft
+        start_ns = None if draft.forecast is None else draft.forecast.start_ns
+        return self._bridge.session.rehearse(start_ns, (*draft.settings, request))
+
+    def _start_clock(self) -> None:
+        """The lab runs to the start of the window by itself."""
+
+
 class MaintenanceJob(Job[MaintenanceDraft]):
     """A rehearsal of a maintenance plan. It also sets the speed of the lab's clock, and restores it afterward."""
 
@@ -116,7 +134,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
     send_text = "Re&hearse"
     cancel_text = "Cancel &maintenance..."
     again_text = "Plan an&other night"
-    starts_clock = False
+    lab_backend_class = _NightBackend
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
@@ -139,10 +157,6 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         operation = self.operation
         return operation is not None and plan.state is not PlanState.NONE and plan.began_ns == operation.asked_ns
 
-    @property
-    def has_current_forecast(self) -> bool:
-        return not self.draft.is_checking
-
     def question(self) -> None:
         """Ask for no preview, because the draft contains the forecast of the night."""
 
@@ -150,11 +164,6 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         harm = self.draft.harm
         # Its moments are those of the window, whenever it's sent.
         return None if harm is None else replace(harm, asked_ns=self.bridge.time_ns)
-
-    def faults(self) -> list[Remark]:
-        findings = () if self.draft.forecast is None else self.draft.forecast.findings
-        notes = (finding for finding in findings if finding.kind is FindingKind.NOTE)
-        return [Remark(note.rating, note.text) for note in notes if note.rating.is_trouble]
 
     def harm_since_sent(self) -> Harm | None:
         """A plan that can't work may still get to its end, such as one that exceeds its window."""
@@ -183,18 +192,14 @@ class MaintenanceJob(Job[MaintenanceDraft]):
 
     def send(self) -> None:
         self.bridge.tick()  # What the lab has just done may have outdated the forecast.
-        forecast = self.draft.forecast
-        if self.backend.is_simulated:
-            super().send()
-        elif forecast is not None and not self.why_not_send():
-            requests = (*self.draft.settings, *self.draft.requests)
-            self.bridge.hand_to_lab(WantedRehearsal(requests, forecast.start_ns, speed=playing_speed(forecast)))
+        super().send()
 
-    def submit(self, request: Request, undo_step: object) -> Future[Receipt]:
-        """Schedule the settings and the maintenance for the start of the window. The lab makes them one undo step."""
-        del undo_step
-        start_ns = None if self.draft.forecast is None else self.draft.forecast.start_ns
-        return self.bridge.session.rehearse(start_ns, (*self.draft.settings, request))
+    def rehearsal(self) -> WantedRehearsal:
+        forecast = self.draft.forecast
+        if forecast is None:
+            return super().rehearsal()
+        requests = (*self.draft.settings, *self.draft.requests)
+        return WantedRehearsal(requests, forecast.start_ns, speed=playing_speed(forecast))
 
     def update(self) -> None:
         """Update the phase. A draft first adopts a maintenance that is already running, such as after a redo.
@@ -204,7 +209,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         if self.phase is JobPhase.DRAFTING and self.is_watched and self.backend.is_simulated:
             running = [work for work in self.cluster.operations.running if work.request in PLAN_REQUESTS]
             if running and not self.parts and not self.bridge.is_in_past:
-                self.adopt_operation(running[0])
+                self.adopt(running[0])
                 return
         super().update()
 
@@ -213,7 +218,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
     def _on_phase_changed(self) -> None:
         forecast = self.draft.forecast
         if self.phase is JobPhase.RUNNING and forecast is not None and self.operation is not None:
-            self.began_ns = self.operation.asked_ns
+            self.times.began_ns = self.operation.asked_ns
             self._start_playing(forecast)
         elif self.phase is JobPhase.DRAFTING:
             self._restore_speed()

@@ -78,10 +78,10 @@ class MaintenanceProgress(QWidget):
         ends = [in_seconds(turn.steps[-1].ended_ns or 0) if turn.steps else start_seconds for turn in done]
         end_ns = job.expected_end_ns() if plan.state is PlanState.RUNNING else plan.ended_ns
         span = steady_span(start_seconds, in_seconds(end_ns or job.bridge.time_ns) - start_seconds)
-        so_far = remaining_count(len(turns_of(plan)), ends, span[0], job.now_seconds)
+        so_far = remaining_count(len(turns_of(plan)), ends, span[0], job.times.now_seconds)
         forecast = EMPTY_LINE
         if plan.state is PlanState.RUNNING and end_ns is not None:
-            rest = Drop(job.now_seconds, in_seconds(end_ns), float(so_far[1][-1]))
+            rest = Drop(job.times.now_seconds, in_seconds(end_ns), float(so_far[1][-1]))
             forecast = falling_line(rest.amount, [rest], rest.start_seconds, rest.end_seconds)
         curve = Curve(tr("So far"), ColorRole.MAIN, so_far, forecast, tr("Forecast"), filled=True)
-        self.count.show_curves([curve], job.now_seconds, began_seconds=start_seconds, span=span)
+        self.count.show_curves([curve], job.times.now_seconds, began_seconds=start_seconds, span=span)

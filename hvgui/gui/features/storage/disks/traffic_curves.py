@@ -44,8 +44,8 @@ def _curves(job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup]) ->
         forecast = EMPTY_LINE
         if job.backend.is_simulated:
             forecast = forecast_line(job, DiskMetric(vm, group.present))
-        if job.backend.is_simulated and job.ended_ns is not None:
+        if job.backend.is_simulated and job.times.ended_ns is not None:
             # A sample at the very end already has the new disk in use.
-            measured = with_sharp_edges(measured, job.ended_ns - 1)
+            measured = with_sharp_edges(measured, job.times.ended_ns - 1)
         curves.append(Curve(group.name, group.role, measured, forecast, filled=True))
     return curves

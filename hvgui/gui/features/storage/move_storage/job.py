@@ -84,20 +84,17 @@ class MoveStorageJob(RequestJob):
         self.moved = moved_bytes(self.cluster, ())
         """As it was before they began."""
 
-    def set_draft(self, draft: Draft) -> None:
-        if self.phase is JobPhase.DRAFTING:
-            wanted = [move for move in draft.wanted if isinstance(move, MoveStorage)]
-            self.moves = [move for move in wanted if move.vm in self.cluster.vms]
-            self.moved = moved_bytes(self.cluster, self.moves)
-        super().set_draft(draft)
+    def prepare_for(self, draft: Draft) -> None:
+        wanted = [move for move in draft.wanted if isinstance(move, MoveStorage)]
+        self.moves = [move for move in wanted if move.vm in self.cluster.vms]
+        self.moved = moved_bytes(self.cluster, self.moves)
 
     @property
     def targets(self) -> list[StoragePlace]:
         """Where the files go, beginning with the place that gets most."""
         if self.draft is not self.empty_draft:
             return [place for place, _ in self.moved.arriving.most_common()]
-        tasks = [part.task for part in self.parts if part.task is not None]
-        reserved = [StoragePlace(volume) for task in tasks for volume, _ in task.moving_in]
+        reserved = [StoragePlace(volume) for task in self.parts.tasks for volume, _ in task.moving_in]
         vms = [self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms]
         return reserved or [StoragePlace.of(self.cluster, disk) for vm in vms[:1] for disk in vm.disks[:1]]
 
@@ -144,8 +141,7 @@ class MoveStorageJob(RequestJob):
         late_bytes = self.memory_bytes_bound_for(place) if self.phase is JobPhase.RUNNING else 0
         return SpaceChange(self.moved.arriving[place], is_booked=is_booked, late_bytes=late_bytes)
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         return counted(
             len(self.moves),
             "Files move to {places}",
@@ -200,7 +196,7 @@ class MoveStorageJob(RequestJob):
         return Brief(sentence, Rating.GOOD)
 
     def activity(self) -> str:
-        done_count = sum(part.phase is JobPhase.DONE for part in self.parts)
+        done_count = self.parts.count_in(JobPhase.DONE)
         return counted(len(self.parts), "Moving the files", "{done} of {count} VMs have moved", done=done_count)
 
     def _target_names(self) -> str:

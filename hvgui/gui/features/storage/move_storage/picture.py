@@ -110,7 +110,7 @@ class MovePicture(QWidget):
         if job.phase is not JobPhase.RUNNING:
             return _PlaceRow(target, lasting_bytes, change, focus)
         # A volume reserves the space for a file from the start.
-        done_share = sum(part.done_share for part in job.parts) / len(job.parts)
+        done_share = job.parts.done_share
         # The bar already has the growth of the VMs that have arrived.
         growth_bytes = moved_bytes(job.cluster, [move for move in job.moves if move.vm in job.cluster.vms]).growth[
             target

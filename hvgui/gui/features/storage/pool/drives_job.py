@@ -50,12 +50,10 @@ class DrivesJob(RequestJob):
     _room_bytes = (0, 0)
     """For more data in the pool, before and after drives are added."""
 
-    def set_draft(self, draft: Draft) -> None:
-        if self.phase is JobPhase.DRAFTING:
-            self.new_drives = ()
-            if not draft.obstacle:
-                self._plan_drives(draft)
-        super().set_draft(draft)
+    def prepare_for(self, draft: Draft) -> None:
+        self.new_drives = ()
+        if not draft.obstacle:
+            self._plan_drives(draft)
 
     def _plan_drives(self, draft: Draft) -> None:
         cluster = self.cluster
@@ -106,9 +104,9 @@ class DrivesJob(RequestJob):
         return phase
 
     def has_task(self, task: Task | Operation) -> bool:
-        if isinstance(task, Operation) and task.request in _COPYING and self.began_ns is not None:
-            has_ended_before = task.ended_ns is not None and task.ended_ns < self.began_ns
-            return not has_ended_before and task.asked_ns <= (self.ended_ns or task.asked_ns)
+        if isinstance(task, Operation) and task.request in _COPYING and self.times.began_ns is not None:
+            has_ended_before = task.ended_ns is not None and task.ended_ns < self.times.began_ns
+            return not has_ended_before and task.asked_ns <= (self.times.ended_ns or task.asked_ns)
         return super().has_task(task)
 
     def ends_ns(self) -> list[int]:
@@ -119,7 +117,8 @@ class DrivesJob(RequestJob):
         del frame
         wait_seconds = self._wait_seconds if self._is_waiting_for_drives else 0.0
         if left_bytes := self._progress.left_bytes:
-            self.bytes_left.add(self.now_seconds, left_bytes, waits_until_seconds=self.now_seconds + wait_seconds)
+            now_seconds = self.times.now_seconds
+            self.readings.bytes_left.add(now_seconds, left_bytes, waits_until_seconds=now_seconds + wait_seconds)
 
     def freed_places(self) -> list[StoragePlace]:
         return thin_volume_places(self.cluster)
@@ -142,7 +141,8 @@ class DrivesJob(RequestJob):
         ]
 
     def _curves(self) -> list[Curve]:
-        return [plain_curve(self.bytes_left.line(self.now_seconds), forecast_line(self, PoolBytesLeft()), name="Left")]
+        measured = self.readings.bytes_left.line(self.times.now_seconds)
+        return [plain_curve(measured, forecast_line(self, PoolBytesLeft()), name="Left")]
 
     def notes(self) -> Iterator[str]:
         if self._adds_drives:
@@ -153,8 +153,7 @@ class DrivesJob(RequestJob):
         before_bytes, after_bytes = self._room_bytes
         return Rating.WARNING if self._adds_drives and after_bytes <= before_bytes else Rating.GOOD
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         if not self._adds_drives:
             return self._copying_text()
         if self.promise_rating is Rating.WARNING:

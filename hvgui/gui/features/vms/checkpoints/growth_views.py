@@ -34,7 +34,7 @@ def week_views(job: Job[Any], vms: Sequence[VirtualMachine], place: StoragePlace
     if not data_bytes:
         return []
     now_bytes = float(sum(space.checkpoint_bytes for space in spaces))
-    now = job.now_seconds
+    now = job.times.now_seconds
     week = np.array([now, now + _DAYS * _DAY_SECONDS])
     span = (now - _DAY_SECONDS / 3, float(week[-1]))
     ends_bytes = [now_bytes + _DAYS * share * data_bytes for share in _DAILY_SHARES]

@@ -32,6 +32,7 @@ from hvgui.gui.features.vms.checkpoints.chain_picture import (
 from hvgui.gui.features.vms.checkpoints.growth_views import week_views
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.jobs.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.load_views import load_metrics, writing_views
@@ -89,10 +90,8 @@ class CheckpointJob(RequestJob):
 
     # The picture
 
-    def set_draft(self, draft: Draft) -> None:
-        if self.phase is JobPhase.DRAFTING:
-            self._planned_chain = _chain_of(self.vm, next(iter(draft.wanted), None))
-        super().set_draft(draft)
+    def prepare_for(self, draft: Draft) -> None:
+        self._planned_chain = _chain_of(self.vm, next(iter(draft.wanted), None))
 
     def chain(self) -> list[ChainStep]:
         """Return the boxes of the picture: the plan until it has ended, and then what the VM has."""
@@ -104,7 +103,7 @@ class CheckpointJob(RequestJob):
 
     def update(self) -> None:
         if not self.bridge.is_in_past:
-            self._space_readings.add(self.now_seconds, self._space.value_in(self.cluster))
+            self._space_readings.add(self.times.now_seconds, self._space.value_in(self.cluster))
         super().update()
 
     @property
@@ -141,7 +140,7 @@ class CheckpointJob(RequestJob):
         return self._place, NO_CHANGE
 
     def _space_curves(self) -> list[Curve]:
-        measured = self._space_readings.line(self.now_seconds)
+        measured = self._space_readings.line(self.times.now_seconds)
         # The files keep growing after the job, so its forecast stays.
         return [plain_curve(measured, self.forecast.line(self._space))]
 
@@ -205,7 +204,7 @@ class TakeCheckpointJob(CheckpointJob):
     operation_requests = ("take-snapshot",)
     send_text = "&Take snapshot"
     again_text = "&Take another"
-    has_real_step = True
+    on_real_cluster = OnRealCluster.CARRY_OUT
 
     def views(self) -> list[GraphView]:
         views = writing_views(self, [self._place], memory_to_keep(self.vm, self.cluster), _SAVING_TITLE)
@@ -265,8 +264,7 @@ class TakeCheckpointJob(CheckpointJob):
     def promise_rating(self) -> Rating:
         return Rating.WARNING if self._is_short_of_space else Rating.GOOD
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         if self._place is not None and self._is_short_of_space:
             return tr("The snapshot can fill {place}", place=self._place.name_in(self.cluster))
         return counted(len(self.draft.requests), "The snapshot can be taken", "{count} snapshots can be taken")
@@ -349,8 +347,7 @@ class ApplyCheckpointJob(CheckpointJob):
         (request,) = self.draft.requests
         return by_id(self.vm.snapshots).get(getattr(request, "snapshot", self.vm.current_snapshot))
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         checkpoint = self._target
         if checkpoint is None:
             return tr("Checking...")
@@ -407,7 +404,7 @@ class DeleteCheckpointJob(CheckpointJob):
             self._merge = None
         elif not self.bridge.is_in_past and not self.phase.is_over:
             merge = self.bridge.task_log.latest(self.vms[0], self.task_kinds)
-            if merge is not None and (merge.ended_ns is None or merge.ended_ns > (self.began_ns or 0)):
+            if merge is not None and (merge.ended_ns is None or merge.ended_ns > self.times.since_ns):
                 self._merge = merge
         if self._merge is not None and phase is JobPhase.DONE:
             return phase_of_task(self._merge)
@@ -418,7 +415,7 @@ class DeleteCheckpointJob(CheckpointJob):
 
     @property
     def written_ns(self) -> int | None:
-        return self.ended_ns
+        return self.times.ended_ns
 
     def later_tasks(self) -> list[Task]:
         if self._merge is None:
@@ -447,10 +444,10 @@ class DeleteCheckpointJob(CheckpointJob):
 
     def step_of(self, part: JobPart) -> ListedStep:
         step = super().step_of(part)
-        whole_bytes = self.bytes_left.line(self.now_seconds)[1].max(initial=0.0)
+        whole_bytes = self.readings.bytes_left.line(self.times.now_seconds)[1].max(initial=0.0)
         if not self.phase.is_active or not whole_bytes:
             return step
-        return dataclasses.replace(step, done_share=1.0 - self.bytes_left.last_value / whole_bytes)
+        return dataclasses.replace(step, done_share=1.0 - self.readings.bytes_left.last_value / whole_bytes)
 
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         yield tr("Merge the differencing disks"), tr("Into the disks that they build on")
@@ -503,8 +500,7 @@ class DeleteCheckpointJob(CheckpointJob):
         """A merge needs space before it frees any."""
         return Rating.WARNING if self._scarce_space_text() else Rating.GOOD
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         if not self._checkpoint_name:
             return tr("The files of {vm} can be merged", vm=self.vm.name)
         if not self._freed_bytes:

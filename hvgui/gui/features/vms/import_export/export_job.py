@@ -26,7 +26,7 @@ from hvgui.gui.features.vms.import_export.export_form import FOLDER_SETTING, Exp
 from hvgui.gui.features.vms.import_export.export_work import ExportResults, PlannedExport, work_of
 from hvgui.gui.features.vms.import_export.recent_sources import remember_export
 from hvgui.gui.jobs.answers import problem_remarks
-from hvgui.gui.jobs.backend import Backend, ButtonState
+from hvgui.gui.jobs.backend import Backend
 from hvgui.gui.jobs.figures import time_left, whole_time
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
@@ -43,12 +43,28 @@ _MIN_SHARE_FOR_ESTIMATE = 0.02
 _MAX_LISTED = 200
 
 
+class _ThisComputer(Backend):
+    """The job does all the work itself."""
+
+    is_simulated = True
+
+    def update_parts(self) -> None:
+        pass
+
+    def forget(self) -> None:
+        pass
+
+    def hint(self) -> str:
+        return ""
+
+
 class ExportJob(RequestJob):
     """Exports one VM after the other. A failure doesn't stop the others."""
 
     send_text = "&Export"
     cancel_text = "Ca&ncel export"
     again_text = "&Export again"
+    lab_backend_class = _ThisComputer
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = (), snapshot: int = 0) -> None:
         super().__init__(bridge, vms)
@@ -64,11 +80,6 @@ class ExportJob(RequestJob):
         self._work.progressed.connect(self._on_progress)
         self._work.ended.connect(self._on_end)
         bridge.destroyed.connect(self._work.close)
-
-    def new_backend(self) -> Backend:
-        if self.bridge.following is None:
-            return _ThisComputer(self)
-        return super().new_backend()
 
     @property
     def plan(self) -> ExportDraft:
@@ -166,9 +177,9 @@ class ExportJob(RequestJob):
         self._work.stop()
 
     def has_task(self, task: Task | Operation) -> bool:
-        if not isinstance(task, Operation) or task.request != "record-export" or self.began_ns is None:
+        if not isinstance(task, Operation) or task.request != "record-export" or self.times.began_ns is None:
             return False
-        return task.vm in self.results.folders and task.asked_ns >= self.began_ns
+        return task.vm in self.results.folders and task.asked_ns >= self.times.began_ns
 
     # The answer
 
@@ -200,7 +211,7 @@ class ExportJob(RequestJob):
             return Brief(self._summary, Rating.BAD, details=details)
         if not self.draft.requests:
             return extended(super().answer(), details=details)
-        return self.promising("", (*problem_remarks(self.draft), *self.draft.remarks), details)
+        return self.promising((*problem_remarks(self.draft), *self.draft.remarks), details)
 
     def _progress_answer(self) -> Brief:
         writing = next((part for part in self.parts if part.phase.is_active), self.parts[-1])
@@ -287,8 +298,7 @@ class ExportJob(RequestJob):
             return None
         return copy_range(self.cluster, vms)
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         plans = self.plan.plans
         vms = counted(len(plans), "{vm}", "{count} virtual machines", vm=plans[0].vm.name)
         if self.backend.is_simulated:
@@ -303,21 +313,3 @@ class ExportJob(RequestJob):
         yield tr("Write the configuration"), tr("With the IDs that an import can replace")
         if count := sum(len(plan.disks) for plan in self.plan.plans):
             yield counted(count, "Copy the disk file", "Copy {count} disk files"), tr("The originals aren't changed")
-
-
-class _ThisComputer(Backend):
-    """The job does all the work itself."""
-
-    is_simulated = True
-
-    def update_parts(self) -> None:
-        pass
-
-    def forget(self) -> None:
-        pass
-
-    def lab_button_state(self) -> ButtonState:
-        return ButtonState(self._job.verb, self._job.why_not_send())
-
-    def hint(self) -> str:
-        return ""

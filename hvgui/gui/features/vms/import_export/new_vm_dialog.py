@@ -65,7 +65,6 @@ class NewVmJob(RequestJob):
     """Creates a VM, which only takes time with a fixed disk. The VM's start follows as a task of its own."""
 
     task_kinds = (TaskKind.CREATE,)
-    creates_vms = True
     send_text = "&Create"
     again_text = "&Create another"
 
@@ -75,12 +74,11 @@ class NewVmJob(RequestJob):
         self._planned: VirtualMachine | None = None
         self._start: Task | None = None
 
-    def set_draft(self, draft: Draft) -> None:
+    def prepare_for(self, draft: Draft) -> None:
         for request in draft.wanted:
-            if self.phase is JobPhase.DRAFTING and isinstance(request, NewVm):
+            if isinstance(request, NewVm):
                 self.request = request
                 self._planned = new_machine(self.cluster, request)
-        super().set_draft(draft)
 
     # Its VM
 
@@ -178,8 +176,7 @@ class NewVmJob(RequestJob):
             added_bytes, max_bytes, done_share=done_share, is_booked=self.created_vm is not None
         )
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         vm = self.vm
         if vm is None or self.request is None:
             return ""

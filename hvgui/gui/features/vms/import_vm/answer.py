@@ -225,7 +225,7 @@ def destination_text(job: ImportJob) -> str:
 def _while_running(job: ImportJob) -> Brief:
     vms, nodes = _subjects(job)
     figures = list(_as_minimums(job, time_figures(job)))
-    if any(part.phase.is_active for part in job.parts):
+    if job.parts.have_active:
         sentence = tr("Copying the files")
         quiet_line = slowed_text(job, job.place) or _where_files_go(job)
         if is_load_known(job, job.place):
@@ -282,7 +282,7 @@ def _failures(job: ImportJob) -> list[Remark]:
 
 def _subjects(job: ImportJob) -> tuple[str, str]:
     """Return the new VMs and their nodes in words."""
-    nodes = {part.task.target for part in job.parts if part.task is not None}
+    nodes = {task.target for task in job.parts.tasks}
     return _vms_text([new.name for new in job.new_vms]), _nodes_text(job.cluster, nodes)
 
 

@@ -179,7 +179,7 @@ class ShownCopy:
     def _is_from_export(self) -> bool:
         if self._plan is not None:
             return not isinstance(self._plan.request, CloneVm)
-        return any(part.task is not None and part.task.kind is TaskKind.IMPORT for part in self._job.parts)
+        return any(task.kind is TaskKind.IMPORT for task in self._job.parts.tasks)
 
     # How far the copy has got
 
@@ -202,7 +202,7 @@ class ShownCopy:
 
     @property
     def _is_before_the_job(self) -> bool:
-        began_ns = self._job.began_ns
+        began_ns = self._job.times.began_ns
         return began_ns is None or self._job.bridge.time_ns < began_ns
 
     @property
@@ -225,7 +225,7 @@ class ShownCopy:
         for start in (self._new.start, bridge.task_log.last_ended(self.vm.id, (TaskKind.START,))):
             if start is None or start.state is not TaskState.SUCCEEDED:
                 continue
-            if (self._job.began_ns or 0) < (start.ended_ns or 0) <= bridge.time_ns:
+            if self._job.times.since_ns < (start.ended_ns or 0) <= bridge.time_ns:
                 return True
         return False
 

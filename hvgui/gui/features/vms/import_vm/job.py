@@ -204,7 +204,6 @@ class ImportJob(Job[ImportDraft]):
 
     empty_draft = ImportDraft()
     task_kinds = (TaskKind.IMPORT, TaskKind.CLONE)
-    creates_vms = True
     send_text = "&Import"
     cancel_text = "Cancel import"
     again_text = "&Import another"

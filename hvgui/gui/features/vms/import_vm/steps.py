@@ -38,7 +38,7 @@ def seconds_of(tasks: Iterable[Task | None]) -> float | None:
 
 def _registering(job: ImportJob) -> ListedStep:
     state = step_state_of(job.phase)
-    if any(part.task is not None for part in job.parts):
+    if job.parts.tasks:
         state = StepState.DONE
     plan = job.draft.plan
     title = tr("Register with a new ID" if plan.copies and not plan.choices.restores else "Register")
@@ -70,7 +70,7 @@ def _starting(job: ImportJob) -> ListedStep:
     copied = [new for new in job.new_vms if new.part.phase is JobPhase.DONE]
     if job.phase.is_over:
         seconds = seconds_of(new.start for new in copied)
-    if not copied or any(part.phase.is_active for part in job.parts):
+    if not copied or job.parts.have_active:
         return ListedStep(title, explanation, seconds)
     state = step_state_of(phase_of_whole(new.phase for new in copied))
     return ListedStep(title, explanation, seconds, state, started_share(job))

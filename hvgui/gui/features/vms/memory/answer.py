@@ -305,7 +305,7 @@ def _while_active(job: MemoryJob) -> Brief:
 
 
 def _progress_text(job: MemoryJob) -> str:
-    restarts = [part.task for part in job.parts if part.task is not None]
+    restarts = job.parts.tasks
     if not restarts:
         return tr("Applying the settings...")
     if len(restarts) > 1:

@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Self
 from msgspec.structs import replace
 from PySide6.QtCore import Signal
 
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import PreviewQuestion
@@ -44,20 +44,20 @@ class MemoryJob(Job[MemoryDraft]):
     def of_applied_change(cls, bridge: Bridge, vm: VmId, applied_ns: int) -> Self:
         """Return the finished job of a change that needed no restart, and therefore has no task."""
         job = cls(bridge, (vm,))
-        job.parts = (JobPart(None, vm, bridge.cluster.vms[vm].name, JobPhase.DONE),)
-        job.began_ns = applied_ns
+        job.parts = JobParts([JobPart(None, vm, bridge.cluster.vms[vm].name, JobPhase.DONE)])
+        job.times.began_ns = applied_ns
         bridge.world_replaced.connect(job._notice_undo)
         job.update()
         return job
 
     def _notice_undo(self) -> None:
         """Detect that the change was undone, for a job without a request or a task, which the backend can't check."""
-        if self.began_ns is None or self.bridge.is_in_past:
+        if self.times.began_ns is None or self.bridge.is_in_past:
             return
         if any(part.request is not None or part.task is not None for part in self.parts):
             return
         change = self.bridge.task_log.memory_changes.get(self.vms[0])
-        if change is None or change.time_ns < self.began_ns:
+        if change is None or change.time_ns < self.times.began_ns:
             self.on_undo()
 
     @property
@@ -66,11 +66,11 @@ class MemoryJob(Job[MemoryDraft]):
             return tr(RESTART_TEXT)
         return super().verb
 
-    def adopt(self, task: Task) -> None:
+    def adopt(self, work: Task | Operation) -> None:
         """Follow a running restart, and let the form show the settings that the VM is about to get."""
-        super().adopt(task)
-        if task.new_memory is not None and not task.state.has_ended:
-            self.draft = MemoryDraft(edits=self.draft.edits.with_remedy(self.cluster, task.vm, task.new_memory))
+        super().adopt(work)
+        if isinstance(work, Task) and work.new_memory is not None and not work.state.has_ended:
+            self.draft = MemoryDraft(edits=self.draft.edits.with_remedy(self.cluster, work.vm, work.new_memory))
 
     def question(self) -> PreviewQuestion | None:
         if self.phase.is_active:
@@ -83,19 +83,19 @@ class MemoryJob(Job[MemoryDraft]):
 
     def _question_on_restarts(self) -> PreviewQuestion | None:
         """Ask how the running restarts go on. The forecast that was sent is gone, or no longer true."""
-        tasks = [part.task.id for part in self.parts if part.task is not None and part.phase.is_active]
+        tasks = tuple(task.id for task in self.running_tasks())
         if not tasks:
             return None
         self.outlook.consider(self.empty_draft)
         question = self.outlook.question()
         if question is None:
             return None
-        return replace(question, awaited=tuple(tasks))
+        return replace(question, awaited=tasks)
 
     def follow(self, frame: Frame) -> None:
         del frame
         # After a cancellation, the forecast that was sent has the wrong settings.
-        is_canceled = any(part.task is not None and part.task.new_memory is None for part in self.parts)
+        is_canceled = any(task.new_memory is None for task in self.parts.tasks)
         if is_canceled and self.forecast.held_seconds is not None:
             self.forecast.release()
 

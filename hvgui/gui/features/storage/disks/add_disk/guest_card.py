@@ -117,7 +117,7 @@ def has_kept_running(job: AddDiskJob, view: ClusterView) -> bool:
     uptime = VM_FACTS["uptime"].of(view, job.vm)
     if not job.vm.is_running or uptime.amount is None:
         return False
-    return uptime.amount >= job.now_seconds - job.start_seconds
+    return uptime.amount >= job.times.now_seconds - job.times.start_seconds
 
 
 def _state_text(job: AddDiskJob, view: ClusterView) -> str:

@@ -173,7 +173,7 @@ class AddDiskJob(Job[AddDiskDraft]):
 
     def traffic_groups(self) -> list[DiskGroup]:
         """Return the disks that share a curve."""
-        return self.traffic.groups(self.vm_afterward, self.added.slots, self.began_seconds)
+        return self.traffic.groups(self.vm_afterward, self.added.slots, self.times.began_seconds)
 
     def question(self) -> PreviewQuestion | None:
         metrics = (*load_metrics(self.cluster, self.place), *disk_metrics(self.vm, self.traffic_groups()))
@@ -188,10 +188,10 @@ class AddDiskJob(Job[AddDiskDraft]):
         self.traffic.collect(history_of(self.bridge), self.vms[0])
 
     def _forget_other_moment(self) -> None:
-        self.traffic.return_to(self.now_seconds)
+        self.traffic.return_to(self.times.now_seconds)
 
     def start_over(self) -> None:
         """Keep the curve of these disks, so that the next ones get another color."""
         if self.phase.is_over and self.is_attached:
-            self.traffic.remember(self.added.slots, self.start_seconds)
+            self.traffic.remember(self.added.slots, self.times.start_seconds)
         super().start_over()

@@ -22,6 +22,7 @@ from hvgui.gui.features.storage.disks.disk_traffic import (
 )
 from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.jobs.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.load_views import with_space
@@ -43,7 +44,7 @@ class ExpandDiskJob(RequestJob):
     send_text = "E&xpand disk"
     cancel_text = "Ca&ncel expanding"
     again_text = "E&xpand another"
-    has_real_step = True
+    on_real_cluster = OnRealCluster.CARRY_OUT
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
@@ -62,15 +63,14 @@ class ExpandDiskJob(RequestJob):
         """The VM as it is now."""
         return self.cluster.vms[self.vms[0]]
 
-    def set_draft(self, draft: Draft) -> None:
+    def prepare_for(self, draft: Draft) -> None:
         for request in draft.wanted:
-            if isinstance(request, ExpandDisk) and not self.parts and (seen := disk_at(self.vm, request.slot)):
+            if isinstance(request, ExpandDisk) and (seen := disk_at(self.vm, request.slot)):
                 self.request = request
                 self.old_disk = seen.disk
                 self.is_size_assumed = source_of(self.cluster, Input.DISK_SIZES, seen.disk).is_guess
                 self.more_bytes = max(0, request.new_bytes - seen.disk.size_bytes)
                 self._writing_bytes = request.writing_bytes(seen.disk)
-        super().set_draft(draft)
 
     @property
     def done_share(self) -> float:
@@ -84,7 +84,7 @@ class ExpandDiskJob(RequestJob):
         self._traffic.collect(history_of(self.bridge), self.vms[0])
 
     def _forget_other_moment(self) -> None:
-        self._traffic.return_to(self.now_seconds)
+        self._traffic.return_to(self.times.now_seconds)
 
     def views(self) -> list[GraphView]:
         if not writes_anything(self, self._writing_bytes):
@@ -107,8 +107,7 @@ class ExpandDiskJob(RequestJob):
 
     # The answer
 
-    def promise(self, time: str) -> str:
-        del time
+    def promise(self) -> str:
         if self.request is None:
             return ""
         template = "{vm} will see {size}" if self.vm.is_running else "{vm} will see {size} when it starts"

@@ -1,0 +1,57 @@
+"""What a job notes of each frame while it runs, for its graphs."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.records.tasks import Phase, Task
+from hvgui.cluster.results.metrics import DiskActivity, MigrationProgress
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.jobs.noted_line import NotedLine
+from hvgui.gui.jobs.times import JobTimes
+
+if TYPE_CHECKING:
+    from hvgui.lab.messages.frames import Frame
+
+
+class JobReadings:
+    """The lines of a job since it was sent. A job that starts over gets new ones."""
+
+    def __init__(self, times: JobTimes) -> None:
+        self._times = times
+        self.bytes_left = NotedLine()
+        """What its tasks still had to write."""
+        self.storage_traffic = NotedLine()
+        """The bytes per second that they took of the storage."""
+        self.unassigned_traffic: dict[int, Mapping[VmId, float]] = {}
+        """By time: the samples that wait until it's known which VMs are the job's."""
+
+    def note_progress(self, progress_by_task: Mapping[TaskId, MigrationProgress], running: Sequence[Task]) -> None:
+        """Note what the job's running tasks have left to write."""
+        own = [progress_by_task[task.id] for task in running if task.id in progress_by_task]
+        writing = [progress for progress in own if progress.phase is not Phase.FORMATTING]
+        if writing:
+            # While the lab runs fast, several frames repeat one reading.
+            read_seconds = in_seconds(max(progress.time_ns for progress in writing))
+            self.bytes_left.add(read_seconds, sum(progress.rest_bytes / progress.times_sent for progress in writing))
+        elif self.bytes_left.last_value and running:
+            self.bytes_left.add(self._times.now_seconds, 0.0)
+
+    def note_success(self) -> None:
+        """Let `bytes_left` reach 0 at the job's end, which falls between two frames."""
+        if self.bytes_left.has_readings:
+            self.bytes_left.add(in_seconds(self._times.ended_ns or 0), 0.0)
+
+    def note_traffic(self, frame: Frame) -> None:
+        """Keep what the tasks of all VMs have taken of the storage, until `assign_traffic`."""
+        for sample in frame.samples:
+            if isinstance(sample.disks, DiskActivity) and sample.time_ns >= self._times.since_ns:
+                self.unassigned_traffic[sample.time_ns] = sample.disks.task_bytes_per_second
+
+    def assign_traffic(self, own_vms: set[VmId]) -> None:
+        """Add the share of the job's VMs to `storage_traffic`."""
+        for time_ns, rates in self.unassigned_traffic.items():
+            self.storage_traffic.add(in_seconds(time_ns), sum(rates[vm] for vm in rates.keys() & own_vms))
+        self.unassigned_traffic.clear()
