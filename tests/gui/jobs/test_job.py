@@ -10,6 +10,7 @@ from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskKind, 
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
 from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.button_states import button_states_of
@@ -18,12 +19,12 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lookup import job_with_task
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
-from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.bridge import Bridge, WantedRehearsal
 from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt, Timeline
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.nodes.shutdown import ShutDownCluster
-from hvgui.requests.vms.lifecycle import ShutDownVm
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from tests.harness.window.scripted_session import ScriptedSession, live_task, play
 
 TASK = live_task()
@@ -241,3 +242,13 @@ def test_result_of_a_shutdown_tells_its_duration_once(lab):
     lab.show(changes=Changes((Operations(ended=(ended,)),)))
     assert job.phase is JobPhase.DONE
     assert job.answer().text == message
+
+
+def test_only_a_job_with_rounds_is_rehearsed_in_stages(lab):
+    requests = (SHUT_DOWN, StartVm(TASK.vm))
+    plain = PlainJob(lab.bridge, (TASK.vm,))
+    restart = CompatibilityJob(lab.bridge, (TASK.vm,))
+    plain.set_draft(Draft(requests=requests))
+    restart.set_draft(Draft(requests=requests))
+    assert plain.rehearsal() == WantedRehearsal(requests)
+    assert restart.rehearsal() == WantedRehearsal(stages=((SHUT_DOWN,), (StartVm(TASK.vm),)))
