@@ -60,7 +60,7 @@ def with_assumed_disk_size(cluster: Cluster, vm: VirtualMachine, missing_bytes: 
     smaller_bytes = max(GIB, (disk.size_bytes - missing_bytes) // 2 // GIB * GIB)
     text = f"It isn't known whether the files of {vm.name} fit, because the size of a disk wasn't read."
     instead = SmallerDisk(vm.id, disk.slot, smaller_bytes)
-    return GuessedRefusal(refusal.code, text, "Read the cluster again.", instead=instead)
+    return GuessedRefusal(refusal.code, text, f"Read the {cluster.noun} again.", instead=instead)
 
 
 def with_assumed_memory(
@@ -156,7 +156,7 @@ def with_assumed_state(cluster: Cluster, vm: VirtualMachine, refusal: Problem) -
     if missing_bytes > 0:
         # It can only be running if its node has more room than the lab assumes.
         return with_assumed_memory(cluster, vm, vm.owner, missing_bytes, refusal)
-    return GuessedRefusal(refusal.code, text, "Read the cluster again.", instead=RunningVm(vm.id))
+    return GuessedRefusal(refusal.code, text, f"Read the {cluster.noun} again.", instead=RunningVm(vm.id))
 
 
 def is_model_unread(cluster: Cluster, node: NodeId) -> bool:

@@ -87,7 +87,7 @@ def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Colle
             and not source_of(cluster, RecordFact.SCSI_CONTROLLERS, vm).is_known
         ):
             text = f"It wasn't read whether {vm.name} has a SCSI controller {number}."
-            remedy = "Read the cluster again, or select another location."
+            remedy = f"Read the {cluster.noun} again, or select another location."
             return GuessedRefusal("no-such-controller", text, remedy, instead=MoreControllers(vm.id, number + 1))
         return Problem("no-such-controller", text, remedy)
     if not 0 <= location < location_count:

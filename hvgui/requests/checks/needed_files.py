@@ -48,7 +48,7 @@ def unread_user_warnings(cluster: Cluster, vm: VirtualMachine | None, files: str
         if vm is None or other != vm.id:
             name = user_names(cluster, [cluster.vms[other]], vm)
             text = f"It isn't known whether {name} needs {files}, because not all of its files were read."
-            yield warning("not-read", text, "Read the cluster again, or keep the files.")
+            yield warning("not-read", text, f"Read the {cluster.noun} again, or keep the files.")
             return
 
 

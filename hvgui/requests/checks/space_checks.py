@@ -128,7 +128,7 @@ def unread_disks_warnings(
     """Warn of a VM that was imported without any disk. `question` follows `it isn't known`."""
     if source_of(cluster, RecordFact.DISK_LIST, vm).is_guess:
         text = f"No disks of {vm.name} were read, so it isn't known {question}."
-        remedy = "If it has any, read the cluster again."
+        remedy = f"If it has any, read the {cluster.noun} again."
         yield unread_warning(text, remedy, gap_of_vm(Topic.VM_DISKS, vm), code=code, cause=cause)
 
 

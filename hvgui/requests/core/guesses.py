@@ -19,7 +19,6 @@ from hvgui.requests.core.problems import NOT_KNOWN, TEMPORARY_CODES, Problem, Se
 
 Check = Callable[[Cluster], tuple[Problem, ...]]
 
-_LOOK_IT_UP = "Look that up first, or read the cluster again."
 _SAME_IN_EVERY_RELEASE = TEMPORARY_CODES | {"memory", "same-node", "paused", "node-down", "not-running", "wrong-state"}
 """Frequent refusals, for which trying other releases isn't worth the time."""
 
@@ -81,7 +80,7 @@ def _check_with_assumption(cluster: Cluster, guessed: GuessedRefusal, check: Che
     not_known = NotKnown(
         NOT_KNOWN,
         f"{question} The lab assumes that {guessed.instead.clause(cluster)}.",
-        _LOOK_IT_UP,
+        f"Look that up first, or read the {cluster.noun} again.",
         Severity.WARNING,
         guessed.cause or guessed.code,
         refusal=guessed,

@@ -159,7 +159,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
         most_bytes = MAX_VHD_BYTES if is_vhd(cluster, disk) else cluster.profile.limits.vhd_bytes
         is_size_guessed = source_of(cluster, Input.DISK_SIZES, disk).is_guess
         if self.size_bytes <= disk.size_bytes:
-            yield self._not_larger_problem(disk, is_size_guessed=is_size_guessed)
+            yield self._not_larger_problem(cluster, disk, is_size_guessed=is_size_guessed)
         elif self.new_bytes > most_bytes:
             text = f"A {'VHD' if is_vhd(cluster, disk) else 'VHDX'} file can't be larger than"
             yield Problem("size", f"{text} {format_bytes(most_bytes)}.", "Enter a smaller size, or add another disk.")
@@ -184,14 +184,14 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
             text = overcommitted_text(option.name, ahead_bytes, option.left_bytes)
             yield warning("overcommitted", text, "If it becomes full, its virtual machines are paused.")
 
-    def _not_larger_problem(self, disk: VirtualDisk, *, is_size_guessed: bool) -> Problem:
+    def _not_larger_problem(self, cluster: Cluster, disk: VirtualDisk, *, is_size_guessed: bool) -> Problem:
         smaller_bytes = self.size_bytes // 2 // MIB * MIB
         if disk.kind is not DiskKind.FIXED:
             smaller_bytes = max(smaller_bytes, disk.file_bytes)
         if is_size_guessed and GIB <= smaller_bytes < self.size_bytes:
             text = f"It isn't known whether {disk.name} is smaller than that, because its size may not have been read."
             instead = SmallerDisk(self.vm, self.slot, smaller_bytes)
-            return GuessedRefusal("size", text, "Read the cluster again.", instead=instead)
+            return GuessedRefusal("size", text, f"Read the {cluster.noun} again.", instead=instead)
         return Problem("size", f"{disk.name} already has {format_bytes(disk.size_bytes)}.", "Enter a larger size.")
 
     def _guest_problems(self, disk: VirtualDisk, contents: DiskContents) -> Iterator[Problem]:
@@ -232,7 +232,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
     if source_of(cluster, Input.DISK_SIZES, disk).is_guess:
         text = f"The size of {disk.name} may not have been read, so it isn't known by how much it grows."
-        remedy = "Look that up first, or read the cluster again."
+        remedy = f"Look that up first, or read the {cluster.noun} again."
         gap = gap_of_vm(Topic.DISK_SIZES, vm)
         yield UnreadFact(NOT_READ, text, remedy, Severity.WARNING, gaps=(gap,), refusal_code="size")
 

@@ -240,7 +240,7 @@ def _type_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         yield Problem("checkpoints-disabled", text, "Select another checkpoint type.")
     elif kind is CheckpointType.PRODUCTION_ONLY and vm.is_running and not can_prepare(vm):
         text = f"Can't take a production checkpoint of {vm.name}: its guest can't prepare its disks."
-        yield Problem("no-production", text, f"{_backup_service_advice(vm)}, or allow standard ones.")
+        yield Problem("no-production", text, f"{_backup_service_advice(cluster, vm)}, or allow standard ones.")
     elif takes_disks_alone(cluster, vm):
         yield from heartbeat_warnings(vm, "it can't prepare its disks for a production checkpoint")
 
@@ -254,13 +254,13 @@ def _memory_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         yield Problem("assigned-device", text, "Use production checkpoints, or shut it down first.")
     elif checkpoint_type(cluster, vm) is CheckpointType.PRODUCTION and not can_prepare(vm):
         text = f"The guest of {vm.name} can't prepare its disks, so this will be a standard checkpoint with memory."
-        yield warning("standard-instead", text, f"{_backup_service_advice(vm)} for a production checkpoint.")
+        yield warning("standard-instead", text, f"{_backup_service_advice(cluster, vm)} for a production checkpoint.")
 
 
-def _backup_service_advice(vm: VirtualMachine) -> str:
+def _backup_service_advice(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return how to let a guest prepare its disks, as the start of a sentence."""
     if IntegrationService.BACKUP in vm.reported.silent_services and IntegrationService.BACKUP not in vm.services_off:
-        return "Its integration service for VSS didn't answer. Start it in the guest and read the cluster again"
+        return f"Its integration service for VSS didn't answer. Start it in the guest and read the {cluster.noun} again"
     return "Turn on its integration service for VSS"
 
 

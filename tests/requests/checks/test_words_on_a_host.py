@@ -26,7 +26,7 @@ from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.inventories.one_host import half_read, host_record, server
 
-ELSEWHERE = re.compile(r"(other|larger) node|move .* to another", re.IGNORECASE)
+ELSEWHERE = re.compile(r"(other|larger) node|move .* to another|read the cluster", re.IGNORECASE)
 GUID = "00000000-0000-4000-8000-000000000001"
 
 TROUBLES: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {

@@ -283,7 +283,7 @@ class RunbookReplay:
         if not command.request.why_not_simulated(cluster):
             return False
         title = command.request.title(cluster)
-        self.left_out.append(f"{title}: what it works on wasn't read. Do it by hand, or read the cluster again.")
+        self.left_out.append(f"{title}: what it works on wasn't read. Do it by hand, or read the {cluster.noun} again.")
         run.apply(self._world, command.request, self._sink)
         return True
 
