@@ -630,6 +630,11 @@ class Cluster:
         return [node for node in self.nodes.values() if node.takes_vms]
 
     @property
+    def absent_nodes(self) -> list[Node]:
+        """Return the members that take no VMs, other than to save power."""
+        return [node for node in self.member_nodes if not node.takes_vms and not node.saves_power]
+
+    @property
     def node_names(self) -> dict[NodeId, str]:
         """Return the name of each server."""
         return {node.id: node.name for node in self.nodes.values()}

@@ -26,13 +26,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import statement_for_programs
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.rules.storage.pool_health import pool_volume_name
-from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.exchange.reports.what_if_report import case_title, fate_sentences, pool_sentences, what_if_html
+from hvgui.exchange.reports.what_if_report import case_title, fate_sentences, pair_matrix, pool_sentences, what_if_html
 from hvgui.lab.health.lab_caveat import lab_caveat
 from hvgui.lab.messages.errors import LabError
-from hvgui.lab.what_if.analysis import failure_matrix
 from hvgui.simulation import Lab
 from hvgui.simulation.answers import WHAT_IF_HEADS, what_if_row
 
@@ -147,7 +145,7 @@ def _analyze(options: argparse.Namespace, lab: Lab) -> WhatIfReport:
 
 
 def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
-    names = {node.id: node.name for node in cluster.nodes.values()}
+    names = cluster.node_names
     result: dict[str, object] = {field: getattr(report, field) for field in WhatIfReport.__struct_fields__}
     result["assessment"] = report.assessment.for_programs()
     result["node_failure"] = report.node_failure and report.node_failure.for_programs()
@@ -192,8 +190,8 @@ def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     ]
     yield from format_table(WHAT_IF_HEADS, [what_if_row(cluster, outcome) for outcome in singles])
     yield ""
-    if len(singles) < len(report.outcomes):
-        yield from _pair_table(report, cluster)
+    if pairs := pair_matrix(report, cluster):
+        yield from _pair_table(pairs, cluster)
     for outcome in singles:
         yield from _problem_lines(outcome, cluster)
     if report.room is not None:
@@ -209,30 +207,23 @@ def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     yield report.conclusion
 
 
-def _pair_table(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
+def _pair_table(pairs: list[tuple[str, list[WhatIfOutcome | None]]], cluster: Cluster) -> Iterator[str]:
     """Return a table with the VMs that stay offline for each pair of failed nodes."""
-    nodes = [NodeId(node) for node in sorted({node for outcome in report.outcomes for node in outcome.case.nodes})]
     marks = "!: no quorum" + ("; *: volumes go offline" if cluster.pool.exists else "")
     yield f"VMs that stay offline if both nodes fail (diagonal: if only that node fails; {marks}):"
-    rows = []
-    for first, cells in zip(nodes, failure_matrix(report, nodes), strict=True):
-        row = [cluster.nodes[first].name]
-        for second, cell in zip(nodes, cells, strict=True):
-            outcome = report.of_nodes(WhatIfKind.CRASH, (first,) if first == second else (first, second))
-            count = "" if cell is None else str(cell)
-            row.append(count + _mark_of(outcome))
-        rows.append(tuple(row))
-    yield from format_table(("", *(cluster.nodes[node].name for node in nodes)), rows)
+    rows = [(name, *map(_pair_cell, outcomes)) for name, outcomes in pairs]
+    yield from format_table(("", *(name for name, _ in pairs)), rows)
     yield ""
 
 
-def _mark_of(outcome: WhatIfOutcome | None) -> str:
-    """Return the mark in a cell of the pair table: ! for no quorum, * for offline volumes."""
+def _pair_cell(outcome: WhatIfOutcome | None) -> str:
+    """Return how many VMs stay offline, with ! for no quorum, or * for offline volumes."""
     if outcome is None:
         return ""
+    count = len(outcome.offline)
     if not outcome.has_quorum:
-        return "!"
-    return "*" if outcome.offline_volumes else ""
+        return f"{count}!"
+    return f"{count}*" if outcome.offline_volumes else str(count)
 
 
 def _problem_lines(outcome: WhatIfOutcome, cluster: Cluster) -> Iterator[str]:

@@ -96,8 +96,8 @@ def rated(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
     """
     if harm.rating is not Rating.BAD:
         brief = at_most_amber(brief)
-    if harm.loses_data:
-        brief = _led_by_data_loss(brief)
+    if harm.loses_data and brief.rating is not Rating.BAD and (warning := remark_with(brief, DATA_LOSS)):
+        brief = led_by(brief, replace(warning, rating=Rating.BAD))
     if _needs_headline(brief, harm):
         brief = led_by_harm(brief, harm, now_ns)
     if harm.rating is Rating.UNKNOWN and not harm.is_complete:
@@ -182,8 +182,7 @@ def led_by_harm(brief: Brief, harm: Harm, now_ns: int | None = None) -> Brief:
     brief = under_headline(brief, headline)
     # A warning that has foreseen the harm names the same cause, and also says what to do.
     if warning := next((remark for remark in brief.remarks if first.cause and first.cause in remark.text), None):
-        remarks = tuple(remark for remark in brief.remarks if remark is not warning)
-        brief = replace(brief, outcome=warning.text, remarks=remarks)
+        brief = with_quiet_line(brief, warning)
     return extended(brief, (replace(remark, text=as_sentence(remark.text)) for remark in others))
 
 
@@ -253,13 +252,23 @@ def redundancy_note(text: str) -> Remark:
 
 def with_redundancy_second(brief: Brief) -> Brief:
     """Return the answer with its lost redundancy in the quiet line, unless trouble or a doubt needs that line."""
-    note = next((remark for remark in brief.remarks if remark.code == LOST_REDUNDANCY), None)
+    note = remark_with(brief, LOST_REDUNDANCY)
     if note is None or (brief.outcome and brief.rating is not Rating.GOOD):
         return brief
-    remarks = [remark for remark in brief.remarks if remark is not note]
     if brief.outcome:
-        remarks.append(Remark(Rating.IN_PROGRESS, brief.outcome))
-    return replace(brief, outcome=note.text, remarks=tuple(remarks))
+        brief = replace(brief, remarks=(*brief.remarks, Remark(Rating.IN_PROGRESS, brief.outcome)))
+    return with_quiet_line(brief, note)
+
+
+def remark_with(brief: Brief, code: str) -> Remark | None:
+    """Return the first remark with a code."""
+    return next((remark for remark in brief.remarks if remark.code == code), None)
+
+
+def with_quiet_line(brief: Brief, remark: Remark) -> Brief:
+    """Return the answer with one of its remarks moved to the quiet line."""
+    others = tuple(other for other in brief.remarks if other is not remark)
+    return replace(brief, outcome=remark.text, remarks=others)
 
 
 def at_most_amber(brief: Brief) -> Brief:
@@ -276,13 +285,6 @@ def _amber_figures(brief: Brief) -> tuple[Figure, ...]:
 
 def _amber_for_red(rating: Rating) -> Rating:
     return Rating.WARNING if rating is Rating.BAD else rating
-
-
-def _led_by_data_loss(brief: Brief) -> Brief:
-    warning = next((remark for remark in brief.remarks if remark.code == DATA_LOSS), None)
-    if warning is None or brief.rating is Rating.BAD:
-        return brief
-    return led_by(brief, replace(warning, rating=Rating.BAD))
 
 
 def _needs_headline(brief: Brief, harm: Harm) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Iterable
 
 import msgspec
 
@@ -47,6 +48,11 @@ class WhatIfKind(enum.Enum):
         """Return whether everything in one place fails."""
         return self in PLACE_KINDS
 
+    @property
+    def place_kind(self) -> str:
+        """Return `site`, `rack` or `chassis`, if it `is_place`."""
+        return self.value.removesuffix(" fails")
+
 
 PLACE_KINDS = (WhatIfKind.SITE, WhatIfKind.RACK, WhatIfKind.CHASSIS)
 """The largest first."""
@@ -79,7 +85,7 @@ class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     def failure(self) -> Failure | None:
         """Return what a verdict is asked for. None: the case isn't the failure of nodes or of a place."""
         if self.kind.is_place:
-            return Failure(self.nodes, self.sans, self.witness, self.place, self.kind.value.removesuffix(" fails"))
+            return Failure(self.nodes, self.sans, self.witness, self.place, self.kind.place_kind)
         if self.kind is WhatIfKind.CRASH:
             return Failure(self.nodes, self.sans, self.witness)
         return None
@@ -152,7 +158,8 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         if self.verdict is not None:
             is_at_risk = self.verdict.value is VerdictValue.YES and self.harm.risks
             return VerdictValue.AT_A_PRICE if is_at_risk else self.verdict.value
-        if self.harm.rating is Rating.BAD or not (self.is_survived or self.refused):
+        is_lost = not self.is_survived and not self.refused
+        if is_lost or self.harm.rating is Rating.BAD:
             return VerdictValue.NO
         if self._has_price:
             return VerdictValue.AT_A_PRICE
@@ -165,14 +172,23 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
             has_trouble = any(remark_on_job(trouble, "").rating.is_trouble for trouble in self.troubles)
             return has_trouble or self.harm.rating is Rating.WARNING
         # As in a verdict, only a no stands if facts weren't read.
-        return not self.doubt and bool(
-            self.stays_down or self.left_behind or self.troubles or not self.has_room_for_repair
-        )
+        if self.doubt:
+            return False
+        harms_vms = bool(self.stays_down or self.left_behind)
+        return harms_vms or bool(self.troubles) or not self.has_room_for_repair
 
     @property
     def rating(self) -> Rating:
         """Return its color."""
         return self.value.rating
+
+    def troubles_about(self, aspect: Aspect) -> list[Statement]:
+        """Return its troubles of one kind."""
+        return [trouble for trouble in self.troubles if trouble.aspect is aspect]
+
+    def nodes_short_of(self, aspect: Aspect) -> set[NodeId | None]:
+        """Return the nodes that have trouble with their memory, or with their processors."""
+        return {trouble.node for trouble in self.troubles_about(aspect)}
 
     @property
     def offline(self) -> tuple[VmId, ...]:
@@ -258,6 +274,11 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return tuple(fate for fate in self.stays_down if fate.is_clustered)
 
 
+def outcomes_of(outcomes: Iterable[WhatIfOutcome], kind: WhatIfKind) -> list[WhatIfOutcome]:
+    """Return the results of the cases of one kind."""
+    return [outcome for outcome in outcomes if outcome.case.kind is kind]
+
+
 class RoomLeft(msgspec.Struct, frozen=True):
     """How many more VMs like a given one the whole cluster can host."""
 
@@ -310,7 +331,7 @@ class WhatIfReport(msgspec.Struct, frozen=True):
     @property
     def has_single_failures(self) -> bool:
         """Return whether the failure of a node alone was simulated, so that the conclusion is about that."""
-        return any(outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1 for outcome in self.outcomes)
+        return any(len(crash.case.nodes) == 1 for crash in outcomes_of(self.outcomes, WhatIfKind.CRASH))
 
     @property
     def tone(self) -> str:

@@ -8,16 +8,20 @@ from itertools import islice
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import clients_sentences
-from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport, outcomes_of
 from hvgui.cluster.rules.knowledge.figures import (
     stand_in_note,
+    vms_with_stand_in,
 )
 from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render
@@ -53,7 +57,7 @@ def what_if_html(report: WhatIfReport, cluster: Cluster, caveat: str = "") -> It
         conclusion=answer,
         remarks=(*reasons, *report.warnings),
         room=_spare_capacity_text(report, cluster),
-        pairs=_pair_matrix(report, cluster),
+        pairs=pair_matrix(report, cluster),
         trials=trial_rows(cluster, report.outcomes),
     )
 
@@ -61,19 +65,28 @@ def what_if_html(report: WhatIfReport, cluster: Cluster, caveat: str = "") -> It
 def case_title(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     """Return a trial in words: `NODE1 and NODE2 fail`."""
     case = outcome.case
-    names = " and ".join(node_name(cluster, node) for node in case.nodes)
-    if case.kind.is_place:
-        return f"The {case.kind.value.removesuffix(' fails')} {case.place} fails"
-    if case.drive is not None:
-        failed = failed_names(case, cluster)
-        if case.kind.is_loss:
-            return f"{failed} fail"
-        return f"{capitalized(failed)} fails"
-    if case.kind is WhatIfKind.CRASH:
-        return f"{names} {'fail' if len(case.nodes) > 1 else 'fails'}"
+    if case.kind is WhatIfKind.LOAD:
+        return f"{case.load_factor - 1.0:.0%} higher load"
+    return title_of(case, cluster)
+
+
+def case_clause(case: WhatIfCase, cluster: Cluster) -> str:
+    """Return what follows "If": `NODE1 and NODE2 fail`, or `the site North fails`."""
+    if case.kind is WhatIfKind.LOAD:
+        return f"the load rises by {round((case.load_factor - 1.0) * 100)} %"
     if case.kind is WhatIfKind.DRAIN:
-        return f"{names} is drained"
-    return f"{case.load_factor - 1.0:.0%} higher load"
+        return f"{node_name(cluster, case.nodes[0])} is drained"
+    if case.kind.is_place:
+        return f"the {case.kind.place_kind} {case.place} fails"
+    are_several = len(case.nodes) > 1 or case.kind is WhatIfKind.NODE_AND_DRIVE
+    return f"{failed_names(case, cluster)} {'fail' if are_several else 'fails'}"
+
+
+def title_of(case: WhatIfCase, cluster: Cluster) -> str:
+    """Return the same to stand alone. The name of a node keeps its spelling."""
+    clause = case_clause(case, cluster)
+    begins_with_node = case.kind in (WhatIfKind.CRASH, WhatIfKind.NODE_AND_DRIVE, WhatIfKind.DRAIN)
+    return clause if begins_with_node else capitalized(clause)
 
 
 def failed_names(case: WhatIfCase, cluster: Cluster) -> str:
@@ -128,7 +141,7 @@ def _incomplete_drains(cluster: Cluster, drains: Sequence[WhatIfOutcome]) -> Ite
 
 def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
     """Yield sentences on drains that are incomplete or interrupt clients, and on VMs that a higher load starves."""
-    drains = [outcome for outcome in outcomes if outcome.case.kind is WhatIfKind.DRAIN]
+    drains = outcomes_of(outcomes, WhatIfKind.DRAIN)
     yield from _incomplete_drains(cluster, drains)
     harm = NO_HARM.with_vms(entry for drain in drains for entry in drain.harm.vms)
     if harm.vms:
@@ -137,8 +150,8 @@ def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator
     subjects = {risk.text: outcome.case.kind for outcome in outcomes for risk in outcome.harm.risks}
     for text, kind in islice(subjects.items(), _MAX_RISKS):
         yield f"{'Drains' if kind is WhatIfKind.DRAIN else 'Restarts'} are at risk. {text}"
-    for outcome in outcomes:
-        if outcome.case.kind is WhatIfKind.LOAD and outcome.left_behind:
+    for outcome in outcomes_of(outcomes, WhatIfKind.LOAD):
+        if outcome.left_behind:
             starved = vm_names(cluster, [fate.vm for fate in outcome.left_behind])
             yield f"With {case_title(outcome, cluster)}, {starved} won't get enough processor time."
 
@@ -186,9 +199,9 @@ def _spare_capacity_text(report: WhatIfReport, cluster: Cluster) -> str:
     return f"{room.in_all} more virtual machines like {name} ({size}), {room.covered} of them with N-1 capacity"
 
 
-def _pair_matrix(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list[WhatIfOutcome | None]]]:
+def pair_matrix(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list[WhatIfOutcome | None]]]:
     """Return each node's name with the outcome of its failure together with each node, if any pair was tried."""
-    crashes = {outcome.case.nodes: outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH}
+    crashes = {outcome.case.nodes: outcome for outcome in outcomes_of(report.outcomes, WhatIfKind.CRASH)}
     if all(len(failed) <= 1 for failed in crashes):
         return []
     nodes = sorted({node for outcome in report.outcomes for node in outcome.case.nodes})
@@ -196,6 +209,15 @@ def _pair_matrix(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list
         (node_name(cluster, first), [crashes.get(tuple(sorted({first, second}))) for second in nodes])
         for first in nodes
     ]
+
+
+def has_assumed_figures(outcome: WhatIfOutcome, cluster: Cluster) -> bool:
+    """Return whether the figures of a trial get the mark of assumed values."""
+    if outcome.rating is Rating.UNKNOWN:
+        reasons = () if outcome.verdict is None else outcome.verdict.reasons
+        return bool(outcome.doubt) or any(reason.gap is not None for reason in reasons)
+    # A known fault gives the answer its color, but makes no figure more certain.
+    return not vms_with_stand_in(cluster, Input.VM_MEMORY).isdisjoint(fate.vm for fate in outcome.fates)
 
 
 def trial_cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
@@ -210,6 +232,8 @@ def trial_cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
         duration = outcome.duration_text
         if outcome.fates:
             longest_downtime = outcome.downtime_text(outcome.longest_down_seconds)
+    if outcome.case.kind is WhatIfKind.DRAIN and outcome.back_count:
+        duration = marked(duration, has_assumed_figures(outcome, cluster))
     overloaded = ", ".join(node_name(cluster, node) for node in outcome.overloaded)
     return str(len(outcome.fates)), down, longest_downtime, outcome.clients_text, overloaded, duration
 

@@ -23,11 +23,7 @@ def findings_on(report: HealthReport | None, ref: Ref) -> list[HealthFinding]:
     if report is None or ref.kind is not Kind.VM:
         return []
     serious = (finding for finding in report.findings if finding.severity is not HealthSeverity.INFO)
-    return [
-        finding
-        for finding in serious
-        if not finding.is_accepted and any(thing.kind == "vm" and thing.id == ref.vm for thing in finding.objects)
-    ]
+    return [finding for finding in serious if not finding.is_accepted and ref.vm in finding.vms]
 
 
 class _FindingRow(QWidget):

@@ -17,7 +17,7 @@ from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
-from hvgui.cluster.values.ids import LunId, VmId
+from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, Silent, World
@@ -95,6 +95,11 @@ class FailureTrial:
     def has_quorum(self) -> bool:
         """Return whether the cluster runs at the end."""
         return bool(quorum_status(self.world.cluster).active)
+
+    @property
+    def lost_nodes(self) -> tuple[NodeId, ...]:
+        """Return the nodes that were up, and aren't at the end."""
+        return tuple(node.id for node in self.before.up_nodes if not self.world.cluster.nodes[node.id].is_up)
 
     @cached_property
     def fates(self) -> tuple[VmFate, ...]:

@@ -29,7 +29,7 @@ from hvgui.requests.core.problems import (
     leaves_answer_gray,
 )
 from hvgui.requests.core.request import Request
-from hvgui.requests.findings.join import endangering, warnings_of
+from hvgui.requests.findings.join import endangering, warnings_on
 
 _NOTES_ON_MANY_MOVES = (
     "saved-by-drain",
@@ -53,7 +53,7 @@ def restart_warnings(before: Cluster, tasks: Iterable[Task]) -> list[Problem]:
         effects.append(Effect(RequestAction.START, vms, (target,)))
         if arriving := [vm for vm in vms if vm.owner != target]:
             effects.append(Effect(RequestAction.MOVE_TO, arriving, (target,)))
-    return [warning.problem for warning in warnings_of(endangering(before, effects))]
+    return warnings_on(before, effects)
 
 
 def risks_beyond_lab(harm: Harm) -> list[Remark]:
@@ -77,7 +77,7 @@ def risks_of_rehearsed_moves(cluster: Cluster, tasks: Iterable[Task]) -> list[Re
     effects = []
     for (source, target, is_live), vms in vms_by_route.items():
         effects += moving(vms, (source,), (target,), is_live=is_live)
-    faults = faults_among(warning.problem for warning in warnings_of(endangering(cluster, effects)))
+    faults = faults_among(warnings_on(cluster, effects))
     return risks_beyond_lab(replace(harm_of_moves(cluster, moves), caveats=faults))
 
 
@@ -90,7 +90,7 @@ def faults_among(problems: Iterable[Problem]) -> tuple[Remark, ...]:
 def finding_warnings(cluster: Cluster, requests: Iterable[Request]) -> list[Problem]:
     """Return the warnings of all findings that endanger the requests, even if those can't be checked yet."""
     effects = [effect for request in requests for effect in request.effects(cluster)]
-    return [warning.problem for warning in warnings_of(endangering(cluster, effects))]
+    return warnings_on(cluster, effects)
 
 
 def risks_of_vms(cluster: Cluster, requests: Iterable[Request]) -> dict[VmId, str]:

@@ -9,10 +9,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import AcceptedCauses, CapacityQuestion
 from hvgui.cluster.results.severity import Urgency
-from hvgui.cluster.values.ids import VmId
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.requests.findings.parts import CRITICAL
+from hvgui.requests.findings.parts import CRITICAL, vms_of
 from hvgui.requests.health.report import HealthFinding
 
 
@@ -22,8 +21,7 @@ def with_accepted_causes(
     """Return Capacity's question with the VMs whose failover problems are accepted, and have no other open cause."""
     if not cluster.accepted_risks.risks:
         return replace(question, accepted=AcceptedCauses())
-    evidence = HealthEvidence(cluster, time_ns)
-    evidence.pause = pause
+    evidence = HealthEvidence(cluster, time_ns, pause=pause)
     accepted = []
     still_open = []
     for finding in findings_of(evidence):
@@ -38,15 +36,11 @@ def with_accepted_causes(
     large = [finding for finding in accepted if finding.kind == "vm-too-large"]
     open_for_other_causes = [finding for finding in still_open if finding.kind not in ("vm-too-large", "no-reserve")]
     causes = AcceptedCauses(
-        frozenset(_vm_ids_in(critical) - _vm_ids_in(open_for_other_causes)),
-        frozenset(_vm_ids_in(large)),
+        frozenset(vms_of(critical) - vms_of(open_for_other_causes)),
+        frozenset(vms_of(large)),
         _concern_whole_cluster(critical) and not _concern_whole_cluster(still_open),
     )
     return replace(question, accepted=causes)
-
-
-def _vm_ids_in(findings: Sequence[HealthFinding]) -> set[VmId]:
-    return {VmId(thing.id) for finding in findings for thing in finding.objects if thing.kind == "vm"}
 
 
 def _concern_whole_cluster(findings: Sequence[HealthFinding]) -> bool:

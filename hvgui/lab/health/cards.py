@@ -7,6 +7,7 @@ maintenance of all nodes), and if the cluster keeps growing.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -49,14 +50,17 @@ from hvgui.requests.checks.drain_checks import not_clustered
 from hvgui.requests.checks.storage_checks import vms_on_san
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.failover_rules.reason_text import reason_clause
-from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, about, of_cluster, of_vms, some_vms
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, about, of_cluster, of_vms, some_vms, vms_of
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix
 from hvgui.requests.verdicts.failure_text import (
     state_each_place,
 )
 
-_NODE_QUESTION = "If a node fails"
-_NIGHT_QUESTION = "In a patch night"
+_on_node = partial(HealthCard, "node", "If a node fails")
+_on_storage = partial(HealthCard, "storage", "If the storage fails")
+_on_site = partial(HealthCard, "site", "If a site fails")
+_on_drive = partial(HealthCard, "drive", "If a drive fails")
+_on_night = partial(HealthCard, "patch-night", "In a patch night")
 _NIGHT_ANSWERS = {
     FindingKind.NO_QUORUM: "Quorum is lost",
     FindingKind.TOO_LONG: "It exceeds the window",
@@ -100,7 +104,7 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     overall = evidence.node_failure
     verdicts = evidence.node_verdicts
     if not verdicts:
-        return HealthCard("node", _NODE_QUESTION, overall.rating, overall.answer)
+        return _on_node(overall.rating, overall.answer)
     (node,) = overall.worst.nodes
     endangered = [crash.case for crash in evidence.crashes.values() if crash.harm.risks]
     rating = overall.rating
@@ -116,9 +120,7 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
         elif reason.code is ReasonCode.UNSETTLED:
             detail = "VMs are waiting for a node"
     elif overall.value is VerdictValue.YES and endangered:
-        return HealthCard(
-            "node", _NODE_QUESTION, Rating.WARNING, "A VM may not restart", "Fix the faults first", endangered[0]
-        )
+        return _on_node(Rating.WARNING, "A VM may not restart", "Fix the faults first", endangered[0])
     elif overall.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
@@ -126,7 +128,7 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     elif overall.value is VerdictValue.NO and verdicts[node].offline:
         # The answer only names clustered VMs.
         detail += _unclustered_clause(evidence)
-    return HealthCard("node", _NODE_QUESTION, rating, overall.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
+    return _on_node(rating, overall.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
 
 
 def _unclustered_clause(evidence: HealthEvidence) -> str:
@@ -143,9 +145,8 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
         return _site_card(evidence)
     if cluster.pool.exists:
         return _unknown_if_facts_lack(cluster, _drive_card(evidence), doubts(cluster, Question.STORAGE))
-    question = "If the storage fails"
     if cluster.has_pool:
-        return HealthCard("storage", question, Rating.UNKNOWN, "Unknown", "The pool's drives weren't read")
+        return _on_storage(Rating.UNKNOWN, "Unknown", "The pool's drives weren't read")
     vms_by_san = {
         san.name: [vm for vm in vms_on_san(cluster, san.id) if cluster.vms[vm].is_running]
         for san in cluster.sans.values()
@@ -153,21 +154,19 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
     busiest_san = max(vms_by_san, key=lambda name: len(vms_by_san[name]), default="")
     vms = vms_by_san.get(busiest_san)
     unread = [gap for gap in doubts(cluster, Question.SPACE) if gap.topic in (Topic.NODE, Topic.VMS, Topic.VM_DISKS)]
-    if unread and not vms:
-        return HealthCard("storage", question, Rating.UNKNOWN, "Unknown", capitalized(gap_clause(cluster, unread[0])))
     if not vms:
-        return HealthCard("storage", question, Rating.UNKNOWN, "No VM uses shared storage")
+        return _unknown_if_facts_lack(cluster, _on_storage(Rating.UNKNOWN, "No VM uses shared storage"), unread)
     answer = f"{some_vms(cluster, vms)} {plural(len(vms), 'stops', 'stop')}"
     rating, detail = _san_redundancy(cluster)
     if unread:
         answer = "The VMs on it stop"
         detail = detail if rating.is_trouble else capitalized(gap_clause(cluster, unread[0]))
-    return HealthCard("storage", question, rating, answer, detail)
+    return _on_storage(rating, answer, detail)
 
 
 def _san_redundancy(cluster: Cluster) -> tuple[Rating, str]:
     """Return what is known of the paths to the SAN. It's never good, because Windows can't see inside the SAN."""
-    up = [node for node in cluster.nodes.values() if node.is_up]
+    up = cluster.up_nodes
     faulty = {fault.name for fault in open_faults(cluster) if fault.kind in PATH_STATES}
     if names := [node.name for node in up if node.name in faulty]:
         return Rating.WARNING, f"{list_names(names)} {plural(len(names), 'has', 'have')} too few paths to it"
@@ -178,10 +177,9 @@ def _san_redundancy(cluster: Cluster) -> tuple[Rating, str]:
 
 def _site_card(evidence: HealthEvidence) -> HealthCard:
     cluster = evidence.cluster
-    question = "If a site fails"
     cases = {case.failure: case for case in fault_domain_cases(cluster) if case.kind is WhatIfKind.SITE}
     if not (verdicts := evidence.verdicts.of_each_place().get("site")):
-        return HealthCard("site", question, Rating.UNKNOWN, "Unknown")
+        return _on_site(Rating.UNKNOWN, "Unknown")
     overall = state_each_place(cluster, verdicts)
     if overall.value is VerdictValue.YES:
         detail = overall.title
@@ -189,26 +187,25 @@ def _site_card(evidence: HealthEvidence) -> HealthCard:
         detail = capitalized(overall.reasons[0].text)
     else:
         detail = f"Without {overall.worst.place}, {overall.reasons[0].text}"
-    return HealthCard("site", question, overall.rating, overall.answer, detail, cases[overall.worst])
+    return _on_site(overall.rating, overall.answer, detail, cases[overall.worst])
 
 
 def _drive_card(evidence: HealthEvidence) -> HealthCard:
     cluster = evidence.cluster
-    question = "If a drive fails"
     # The worst trial comes last.
     trials = sorted(evidence.drive_failures, key=lambda trial: (not trial.is_survived, trial.repair_seconds or 0.0))
     case = trials[-1].case if trials else None
     if down := offline_pool_luns(cluster):
         answer = f"{count_of(len(down), 'volume')} {plural(len(down), 'is', 'are')} offline already"
-        return HealthCard("drive", question, Rating.BAD, answer, "", case)
+        return _on_drive(Rating.BAD, answer, "", case)
     if lost := [lun for lun, outage in outlook(cluster, Loss.DRIVE).items() if outage is not None]:
         answer = f"{count_of(len(lost), 'volume')} {plural(len(lost), 'goes', 'go')} offline"
-        return HealthCard("drive", question, Rating.BAD, answer, "", case)
+        return _on_drive(Rating.BAD, answer, "", case)
     if not has_room_for_repair(cluster.pool, one_more=True):
-        return HealthCard("drive", question, Rating.WARNING, "Volumes stay degraded", "No room to rebuild it", case)
+        return _on_drive(Rating.WARNING, "Volumes stay degraded", "No room to rebuild it", case)
     seconds = trials[-1].repair_seconds if trials else None
     detail = f"Rebuilt in {about(seconds)}" if seconds else "There is room to rebuild it"
-    return HealthCard("drive", question, Rating.GOOD, "All volumes stay online", detail, case)
+    return _on_drive(Rating.GOOD, "All volumes stay online", detail, case)
 
 
 def _night_card(evidence: HealthEvidence) -> HealthCard:
@@ -224,15 +221,15 @@ def _night_card(evidence: HealthEvidence) -> HealthCard:
     notes += [_NIGHT_ANSWERS[kind] for kind in REDUNDANCY_KINDS if kind in kinds]
     if notes and not rating.is_trouble:
         detail += f". {notes[0]}"
-    return HealthCard("patch-night", _NIGHT_QUESTION, rating, answer, detail)
+    return _on_night(rating, answer, detail)
 
 
 def _card_of_stopped_night(cluster: Cluster) -> HealthCard:
     if not source_of(cluster, Topic.NODES).is_known:
         # The real cluster may have the node that the night lacks.
-        return HealthCard("patch-night", _NIGHT_QUESTION, Rating.UNKNOWN, "Unknown", "Not all nodes are known")
+        return _on_night(Rating.UNKNOWN, "Unknown", "Not all nodes are known")
     detail = "The cluster has only one node" if len(members(cluster)) == 1 else "Plan maintenance shows why"
-    return HealthCard("patch-night", _NIGHT_QUESTION, Rating.BAD, "Patching stops early", detail)
+    return _on_night(Rating.BAD, "Patching stops early", detail)
 
 
 def _worst_of_night(evidence: HealthEvidence, tried: Tried) -> tuple[Rating, str]:
@@ -263,12 +260,10 @@ def _night_card_without_night(evidence: HealthEvidence) -> HealthCard:
     detail = "Plan maintenance simulates it" if evidence.is_complete else ""
     immovable_vms = [*evidence.bound, *(vm for node in evidence.up for vm in not_clustered(cluster, node.id))]
     if immovable_vms:
-        return HealthCard(
-            "patch-night", _NIGHT_QUESTION, Rating.WARNING, f"{some_vms(cluster, immovable_vms)} can't move", detail
-        )
+        return _on_night(Rating.WARNING, f"{some_vms(cluster, immovable_vms)} can't move", detail)
     if evidence.is_complete:
-        return HealthCard("patch-night", _NIGHT_QUESTION, Rating.UNKNOWN, "Not simulated", detail)
-    return HealthCard("patch-night", _NIGHT_QUESTION, Rating.IN_PROGRESS, "Being simulated")
+        return _on_night(Rating.UNKNOWN, "Not simulated", detail)
+    return _on_night(Rating.IN_PROGRESS, "Being simulated")
 
 
 def night_findings(evidence: HealthEvidence, others: Collection[HealthFinding]) -> Iterator[HealthFinding]:
@@ -298,8 +293,7 @@ def night_findings(evidence: HealthEvidence, others: Collection[HealthFinding]) 
         title = "A patch night overloads a node"
         text = with_mark(overloads[0].text, evidence.cluster, None, *MEMORY_IN_USE, *CPU_USAGE)
         yield HealthFinding("patch-night:overload", INFO, title, text, objects, fix, Urgency.IN_MAINTENANCE)
-    causes = (finding for finding in others if finding.kind in _INTERRUPTING_KINDS)
-    explained_vms = {thing.id for finding in causes for thing in finding.objects if thing.kind == "vm"}
+    explained_vms = vms_of(finding for finding in others if finding.kind in _INTERRUPTING_KINDS)
     yield from _interruption_findings(evidence.cluster, tried, explained_vms, fix)
 
 

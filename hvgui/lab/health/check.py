@@ -26,7 +26,6 @@ from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, is_looked_for
 from hvgui.cluster.rules.knowledge.gaps import doubts, questions_asked
 from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.ids import VmId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
@@ -52,7 +51,7 @@ from hvgui.lab.health.logged_outages import with_lost_nodes, with_outages
 from hvgui.lab.health.not_read import not_read_findings
 from hvgui.lab.health.only_in_lab import RealFindings, may_lack_findings, only_in_lab, packed_as_read, real_cluster
 from hvgui.lab.health.questions import with_questions
-from hvgui.lab.health.since import compare_readings
+from hvgui.lab.health.since import as_stored, compare_readings
 from hvgui.lab.health.stopped_vms import with_unfixed_findings
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.messages.errors import LabError
@@ -60,9 +59,9 @@ from hvgui.lab.validation.running import ValidationPlan, ValidationProgress, run
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.findings.faults import open_fault_findings
-from hvgui.requests.findings.nodes import system_drive_findings
-from hvgui.requests.findings.own_shares import own_share_findings
-from hvgui.requests.findings.parts import CRITICAL
+from hvgui.requests.findings.join import SHARED_FINDERS
+from hvgui.requests.findings.own_shares import share_findings
+from hvgui.requests.findings.parts import CRITICAL, vms_of
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
 Progress = Callable[[float], None]
@@ -94,13 +93,10 @@ def check_health(world: World, on_progress: Progress = lambda _: None, since: Re
     findings that only a change in the lab has removed.
     """
     real = real_cluster(world.cluster)
-    if real is None:
+    is_unchanged = real and replace(real, accepted_risks=world.cluster.accepted_risks) == world.cluster.record()
+    if real is None or is_unchanged:
         evidence = _simulate_failures(world, on_progress)
-        return _build_report(evidence, findings_of(evidence), since, None)
-    is_unchanged = replace(real, accepted_risks=world.cluster.accepted_risks) == world.cluster.record()
-    if is_unchanged:
-        evidence = _simulate_failures(world, on_progress)
-        return _build_report(evidence, findings_of(evidence), since, ())
+        return _build_report(evidence, findings_of(evidence), since, None if real is None else ())
     share_of_lab = 0.5 if _REAL_CHECK_CACHE.known(real, world.seed) is None else 1.0
     evidence = _simulate_failures(world, lambda share: on_progress(share_of_lab * share))
     findings = findings_of(evidence)
@@ -121,8 +117,7 @@ def validate(
     `world`: the cluster's simulation, if the caller has it. Failures are tried on copies of it.
     """
     progress = watcher or ValidationProgress()
-    evidence = HealthEvidence(cluster, plan.lab_time_ns, is_complete=True, world=world)
-    evidence.pause = progress.yield_control
+    evidence = HealthEvidence(cluster, plan.lab_time_ns, is_complete=True, world=world, pause=progress.yield_control)
     findings = cache(partial(_own_findings, evidence))
 
     def findings_of_test(test_id: str) -> list[HealthFinding]:
@@ -163,10 +158,12 @@ def _simulate_failures(world: World, on_progress: Progress) -> HealthEvidence:
 
 def first_look_from_state(data: bytes, on_progress: Progress) -> HealthReport:
     """Return `first_look` for a saved state. This runs in a separate process."""
-    world = saved_world.restore(data)
-    evidence = HealthEvidence(world.cluster, world.now_ns, world=world)
-    evidence.pause = partial(on_progress, 0.0)
-    return _first_look_report(evidence, None)
+    return _first_look_report(evidence_of(saved_world.restore(data), partial(on_progress, 0.0)), None)
+
+
+def evidence_of(world: World, pause: Callable[[], None]) -> HealthEvidence:
+    """Return the evidence for a first look at a simulation."""
+    return HealthEvidence(world.cluster, world.now_ns, world=world, pause=pause)
 
 
 def check_health_from_state(data: bytes, on_progress: Progress, lab_file: Path | None = None) -> HealthReport:
@@ -186,8 +183,7 @@ def world_to_check(data: bytes, lab_file: Path | None) -> World:
 def with_health(record: ClusterRecord) -> ClusterRecord:
     """Return a cluster that has just been imported, with its findings and a copy of itself stored in its readings."""
     (reading,) = record.readings.by_date
-    findings = findings_of(HealthEvidence(Cluster(record)))
-    health = tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
+    health = as_stored(findings_of(HealthEvidence(Cluster(record))))
     reading = replace(reading, packed=replace(reading.details(), health=health).packed())
     return replace(record, readings=replace(record.readings, by_date=(reading,), as_read=packed_as_read(record)))
 
@@ -219,15 +215,14 @@ def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     cluster = evidence.cluster
     binding: _Finders = {
         "missing-iso": partial(bound_vm_findings, evidence),
-        "share-on-node": partial(own_share_findings, cluster),
+        "share-on-node": partial(share_findings, cluster),
     }
     bound = _found_by(cluster, binding)
     # VMs that can't fail over for a cause with its own finding aren't counted again as a lack of capacity.
-    objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
-    explained = {VmId(thing.id) for thing in objects if thing.kind == "vm"}
-    explained |= vms_without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
-    explained |= vms_with(evidence.cluster, BadState.SWITCH_UNKNOWN)
-    grouped_faults = open_fault_findings(evidence.cluster, are_grouped=True)
+    explained = vms_of(finding for finding in bound if finding.severity is CRITICAL)
+    explained |= vms_without_volume(cluster) | vms_on_one_connection(cluster)
+    explained |= vms_with(cluster, BadState.SWITCH_UNKNOWN)
+    grouped_faults = open_fault_findings(cluster, are_grouped=True)
     finders: _Finders = {
         "node": partial(present_findings, evidence, explained),
         "volume-full": partial(space_findings, evidence),
@@ -238,7 +233,7 @@ def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
         "strict-heartbeats": partial(setting_findings, cluster),
         "no-migration-network": partial(migration_network_findings, cluster),
         "service-stopped": lambda: (with_lost_nodes(cluster, finding) for finding in grouped_faults),
-        "validate:system.system-drive": partial(system_drive_findings, cluster),
+        **{kinds[0]: partial(find, cluster) for find, kinds in SHARED_FINDERS.items()},
         "missing-iso": lambda: bound,
         "no-reserve": partial(capacity_findings, evidence, explained),
         "runs-out": partial(growth_findings, evidence),
@@ -254,8 +249,7 @@ def _own_findings(evidence: HealthEvidence) -> list[HealthFinding]:
 
 
 def _highest_vm_priority(cluster: Cluster, finding: HealthFinding) -> Priority:
-    vms = (cluster.vms.get(VmId(thing.id)) for thing in finding.objects if thing.kind == "vm")
-    return max((vm.priority for vm in vms if vm is not None), default=Priority.MEDIUM)
+    return max((cluster.vms[vm].priority for vm in finding.vms if vm in cluster.vms), default=Priority.MEDIUM)
 
 
 def _sort_key(finding: HealthFinding) -> tuple[bool, int, int, float, int]:
@@ -287,16 +281,13 @@ def _first_look_report(evidence: HealthEvidence, since: Reading | None) -> Healt
     """Return the report of a first look. The real cluster is only checked if the lab may lack some of its findings."""
     cluster = evidence.cluster
     findings = findings_of(evidence)
+    real_findings: Sequence[HealthFinding] | None = None
     if cluster.readings.as_read.packed and not may_lack_findings(cluster, findings):
-        return _build_report(evidence, findings, since, ())
-    real = real_cluster(cluster)
-    if real is None:
-        return _build_report(evidence, findings, since, None)
-    real_evidence = HealthEvidence(Cluster(real))
-    real_evidence.pause = evidence.pause
-    return _build_report(
-        evidence, findings, since, _REAL_FIRST_LOOK_CACHE.of(real, partial(findings_of, real_evidence))
-    )
+        real_findings = ()
+    elif real := real_cluster(cluster):
+        real_evidence = HealthEvidence(Cluster(real), pause=evidence.pause)
+        real_findings = _REAL_FIRST_LOOK_CACHE.of(real, partial(findings_of, real_evidence))
+    return _build_report(evidence, findings, since, real_findings)
 
 
 def _build_report(

@@ -45,7 +45,7 @@ _NEVER_READ = (
 def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return the phrases for the report's lists Checked and Not checked, in the order in which they are shown."""
     cluster = evidence.cluster
-    gaps = open_gaps(evidence.cluster)
+    gaps = open_gaps(cluster)
     unread_topics = {gap.topic for gap in gaps if not _is_only_of_shares(cluster, gap)}
     checked, unanswered = host_coverage(evidence) if cluster.is_standalone else (_checked_failures(evidence), [])
     if cluster.is_standalone and not source_of(cluster, Topic.NODE_DRIVES).is_known:

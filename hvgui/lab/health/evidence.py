@@ -45,15 +45,24 @@ class HealthEvidence:
     """
 
     def __init__(
-        self, cluster: Cluster, time_ns: int = 0, *, is_complete: bool = False, world: World | None = None
+        self,
+        cluster: Cluster,
+        time_ns: int = 0,
+        *,
+        is_complete: bool = False,
+        world: World | None = None,
+        pause: Callable[[], None] = lambda: None,
     ) -> None:
         self._state = ClusterState(cluster, time_ns, world)
         self.cluster = cluster
         self.time_ns = time_ns
         self.is_complete = is_complete
+        self.up = cluster.up_nodes
+        """The nodes that could fail."""
+        self.absent = cluster.absent_nodes
         self.may_simulate = True
         """False: the N-1 rule alone says what failures do."""
-        self.pause: Callable[[], None] = lambda: None
+        self.pause = pause
         """Called during long work. It may raise an exception to cancel."""
         self.nodes_judged = 0
         """The number of nodes whose failure `losses` has calculated so far."""
@@ -76,17 +85,6 @@ class HealthEvidence:
     def spare(self) -> SpareCapacity:
         """Return the N-1 rule, which calculates without simulating whether the other nodes can take a node's VMs."""
         return self.verdicts.spare
-
-    @cached_property
-    def up(self) -> list[Node]:
-        """Return the nodes that could fail."""
-        return self.cluster.up_nodes
-
-    @cached_property
-    def absent(self) -> list[Node]:
-        """Return the members that take no VMs, other than to save power."""
-        members = self.cluster.member_nodes
-        return [node for node in members if not node.takes_vms and not node.saves_power]
 
     @cached_property
     def losses(self) -> dict[NodeId, LossResult]:

@@ -54,8 +54,8 @@ def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
     """Return the mere note that nodes which are down weren't read. That they are down has a finding of its own."""
     consequence = "No answer depends on a node while it's down and empty."
     fix = HealthFix("Read the cluster again when it's up.")
-    finding = replace(_gap_finding_with_fix(cluster, gap), questions=())
-    return replace(finding, severity=INFO, consequence=consequence, fix=fix, urgency=Urgency.SOMEDAY)
+    finding = gap_finding(cluster, gap)
+    return replace(finding, severity=INFO, consequence=consequence, fix=fix, urgency=Urgency.SOMEDAY, questions=())
 
 
 def _gap_fix(cluster: Cluster, gap: FactGap) -> HealthFix:

@@ -60,14 +60,11 @@ class RealFindings:
     """Remembers the findings of the last real cluster, which is the same after every change in its lab."""
 
     def __init__(self) -> None:
-        self._last: tuple[tuple[ClusterRecord, int], Sequence[HealthFinding]] | None = None
+        self._last: tuple[object, Sequence[HealthFinding]] = (None, ())
 
     def known(self, real: ClusterRecord, seed: int = 0) -> Sequence[HealthFinding] | None:
         """Return the findings, if they don't have to be calculated."""
-        last = self._last
-        if last is None:
-            return None
-        key, findings = last
+        key, findings = self._last
         return findings if key == (real, seed) else None
 
     def of(

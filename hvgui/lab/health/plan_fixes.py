@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, MaintenanceChoices, NightFinding, WayOut
+from hvgui.requests.findings.parts import vms_of
 from hvgui.requests.health.report import HealthFinding
 
 _VM_BINDING_KINDS = frozenset(
@@ -36,16 +37,12 @@ def fixes_and_ways(finding: NightFinding, choices: MaintenanceChoices, health: S
     if finding.subject == WEAK_DRIVES:
         drives = (cause for cause in health if cause.kind == "drive-failing" and cause.fix.requests)
         return FixesAndWays(tuple(drives), finding.ways_out)
-    vms: set[int] = set(finding.vms)
+    vms = set(finding.vms)
     fixable = (cause for cause in health if cause.kind in _VM_BINDING_KINDS and cause.fix.requests)
-    causes = tuple(cause for cause in fixable if vms & _vm_ids_in(cause))
-    if vms <= {vm for cause in causes if cause.kind == "local-iso" for vm in _vm_ids_in(cause)}:
+    causes = tuple(cause for cause in fixable if vms & cause.vms)
+    if vms <= vms_of(cause for cause in causes if cause.kind == "local-iso"):
         # The plan itself can eject ISOs. But it only offers that if it frees all VMs of the finding.
         causes = tuple(cause for cause in causes if cause.kind != "local-iso")
-    if vms.difference(*map(_vm_ids_in, causes)):
+    if vms - vms_of(causes):
         return FixesAndWays(causes, finding.ways_out)
     return FixesAndWays(causes, tuple(way for way in finding.ways_out if way.keeps_all_nodes_of(choices)))
-
-
-def _vm_ids_in(cause: HealthFinding) -> set[int]:
-    return {thing.id for thing in cause.objects if thing.kind == "vm"}

@@ -18,6 +18,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationReport, Verdict
 from hvgui.cluster.rules.vms.workloads import MORNING_SECONDS
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import count_of
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.exchange.building.lab_plan import LabPlan
@@ -82,7 +83,7 @@ def preview_lab(plan: LabPlan, on_progress: Progress = lambda _: None) -> LabPre
 
 
 def _preview_node(cluster: Cluster, node: Node) -> PreviewNode:
-    vms = list(cluster.vms_owned_by(node.id))
+    vms = cluster.vms_owned_by(node.id)
     return PreviewNode(node, cluster.free_bytes_on(node.id), tuple((vm.id, vm.name, vm.memory_bytes) for vm in vms))
 
 
@@ -105,9 +106,8 @@ def _room_sentence(room: VmRoom | None) -> str:
         return "Any one node can fail."
     if room.vms == 0:
         return f"Any one node can fail, but there is no room for another VM {room.kind}: {room.limit_text}."
-    if room.vms == 1:
-        return f"Any one node can fail, and there is room for 1 more VM {room.kind}: {room.limit_text}."
-    return f"Any one node can fail, and there is room for {room.vms:,} more VMs {room.kind}: {room.limit_text}."
+    more = count_of(room.vms, "more VM")
+    return f"Any one node can fail, and there is room for {more} {room.kind}: {room.limit_text}."
 
 
 def _health_remarks(cluster: Cluster, *, lacks_reserve: bool) -> Iterator[Remark]:
@@ -144,10 +144,8 @@ def _validation_detail(report: ValidationReport) -> Detail:
     warnings = _sentences_with_verdict(report, Verdict.WARNING)
     if failures:
         summary = "failed"
-    elif len(warnings) > 1:
-        summary = f"{len(warnings):,} warnings"
     elif warnings:
-        summary = "1 warning"
+        summary = count_of(len(warnings), "warning")
     else:
         summary = "no warnings"
     passed = [f"Passed: {result.title}" for result in report.results if result.verdict is Verdict.SUCCESS]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.results.rating import Rating
@@ -15,7 +15,6 @@ from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChan
 from hvgui.lab.health.only_in_lab import NOT_READ
 from hvgui.requests.health.report import HealthFinding, HealthSince, SinceLine
 
-_Topic = Literal["findings", "vms", "memory", "storage", "updates", "moves", "other"]
 _MAX_LISTED_CHANGES = 4
 """How many changes are listed one by one."""
 
@@ -27,6 +26,11 @@ class ChangesAndNewFindings(NamedTuple):
     new_keys: frozenset[str] = frozenset()
 
 
+def as_stored(findings: Sequence[HealthFinding]) -> tuple[tuple[str, str, str], ...]:
+    """Return what a reading keeps of its findings."""
+    return tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
+
+
 def compare_readings(
     readings: Readings, earlier: Reading | None, findings: Sequence[HealthFinding]
 ) -> ChangesAndNewFindings:
@@ -34,13 +38,10 @@ def compare_readings(
 
     `findings` replace those of the lab's own reading if that has none stored.
     """
-    if earlier is not None:
-        later = readings.own
-    elif len(readings.by_date) >= 2:
+    later = readings.own
+    if earlier is None and len(readings.by_date) >= 2:
         earlier, later = readings.by_date[-2:]
-    else:
-        return ChangesAndNewFindings()
-    if later is None:
+    if earlier is None or later is None:
         return ChangesAndNewFindings()
     try:
         changes = changes_since(earlier, later)
@@ -49,7 +50,7 @@ def compare_readings(
     except ValueError:
         return ChangesAndNewFindings()  # The window of the readings says that one is damaged.
     if now is None and later == readings.own:
-        now = tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
+        now = as_stored(findings)
     new = {}
     resolved = {}
     if before is not None and now is not None:
@@ -93,10 +94,10 @@ def _change_lines(changes: Sequence[InventoryChange]) -> Iterator[SinceLine]:
     elif removed:
         yield SinceLine("vms", f"{count_of(removed, 'VM')} removed")
     rest = [change for change in changes if change.what != "VM" or change.kind not in counted]
-    updated = [change for change in rest if _is_of_updates(change)]
+    updated = [change for change in rest if change.fact == "updates"]
     if len(updated) > 1:
         yield SinceLine("updates", f"The updates of {len(updated):,} nodes changed")
-        rest = [change for change in rest if not _is_of_updates(change)]
+        rest = [change for change in rest if change.fact != "updates"]
     yield from map(_single_line, rest[:_MAX_LISTED_CHANGES])
     if moved:
         yield SinceLine("moves", f"{count_of(moved, 'VM')} moved")
@@ -104,16 +105,9 @@ def _change_lines(changes: Sequence[InventoryChange]) -> Iterator[SinceLine]:
         yield SinceLine("other", count_of(len(rest) - _MAX_LISTED_CHANGES, "more change"))
 
 
-def _is_of_updates(change: InventoryChange) -> bool:
-    return change.fact == "updates"
-
-
 def _single_line(change: InventoryChange) -> SinceLine:
-    topic: _Topic = "other"
     if change.fact == "memory":
-        topic = "memory"
-    elif change.what in ("volume", "drive", "pool", "disk"):
-        topic = "storage"
-    elif _is_of_updates(change):
-        topic = "updates"
-    return SinceLine(topic, change.summary)
+        return SinceLine("memory", change.summary)
+    if change.what in ("volume", "drive", "pool", "disk"):
+        return SinceLine("storage", change.summary)
+    return SinceLine("updates" if change.fact == "updates" else "other", change.summary)

@@ -26,17 +26,14 @@ def with_unfixed_findings(
 ) -> list[HealthFinding]:
     """Return the lab's findings, with those of the real cluster that come back as soon as its VMs run again."""
     lacking = {finding.key for finding in gone_or_milder(real, in_lab)}
-    if not lacking:
-        return in_lab
-    restarted = list(_as_running_again(evidence.cluster))
+    restarted = list(_as_running_again(evidence.cluster)) if lacking else []
     if not restarted:
         return in_lab
     running = evidence.cluster.fork()
     for vm in restarted:
         running.put(vm)
-    then = HealthEvidence(running, evidence.time_ns)
+    then = HealthEvidence(running, evidence.time_ns, pause=evidence.pause)
     then.may_simulate = False
-    then.pause = evidence.pause
     returning = [finding for finding in (*bound_vm_findings(then), *space_findings(then)) if finding.key in lacking]
     names = some_vms(running, [vm.id for vm in restarted])
     note = f"This holds once {names} {plural(len(restarted), 'runs', 'run')} again, as in the real cluster."

@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question, RecordFact
-from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -21,8 +20,8 @@ from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state.world import Silent, World
-from hvgui.lab.health.check import Progress, findings_of
+from hvgui.engine.state.world import Recorder, Silent, World
+from hvgui.lab.health.check import Progress, evidence_of, findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.parts import INFO, about
@@ -33,6 +32,7 @@ from hvgui.requests.verdicts.storage_statements import fullness
 _MAX_WAIT_NS = 3 * DAY_NS
 _NOW_LABEL = "Now"
 _AFTER_LABEL = "After the fix"
+_after_fix = partial(FixFigure, _AFTER_LABEL)
 _RESULT_SENTENCES = {
     "missing-updates": "The node has the updates of the others.",
     "missing-switch": "All nodes have the switch.",
@@ -54,24 +54,26 @@ def try_fix(world: World, finding: HealthFinding, on_progress: Progress = lambda
         before = FixFigure(_NOW_LABEL, finding.consequence, finding.severity.rating)
     fork = world.fork()
     run.apply(fork, StopChaos(), Silent())
-    ended = _TasksOfFix()
+    ended = Recorder()
     if finding.fix.requests:
         refused = carry_out(fork, finding.fix.requests, partial(on_progress, 0.0), ended)
     else:
         refused = finding.fix.advice
     if refused:
         return FixTrial(finding.key, before, before, is_fixed=False, refused=refused)
-    evidence_after = _evidence_of(fork, partial(on_progress, 0.6))
+    evidence_after = evidence_of(fork, partial(on_progress, 0.6))
     seconds = in_seconds(fork.now_ns - world.now_ns)
     findings_after = _findings_by_key(evidence_after)
-    findings_before = _findings_by_key(_evidence_of(world, partial(on_progress, 0.8)))
+    findings_before = _findings_by_key(evidence_of(world, partial(on_progress, 0.8)))
     # More room doesn't end a rise, which then has a milder finding.
     rising_key = finding.key.replace("volume-full:", "volume-rising:", 1)
     remaining = findings_after.get(finding.key) or findings_after.pop(rising_key, None)
     after = _volume_figure(fork.cluster, finding, _AFTER_LABEL)
     if remaining is not None:
         after = _figure_with_remaining(after, remaining)
-    also_fixed = [other for key, other in findings_before.items() if key not in findings_after and key != finding.key]
+    also_fixed = [
+        other.title for key, other in findings_before.items() if key not in findings_after and key != finding.key
+    ]
     caused = [other for key, other in findings_after.items() if key not in findings_before]
     return FixTrial(
         finding.key,
@@ -79,20 +81,10 @@ def try_fix(world: World, finding: HealthFinding, on_progress: Progress = lambda
         after or _fixed_figure(evidence_after, finding, seconds),
         remaining is None,
         seconds,
-        tuple(other.title for other in also_fixed),
+        tuple(also_fixed),
         tuple(other.title for other in caused if other.severity is not INFO),
         time_range=time_range_of(world.cluster, ended.tasks, seconds),
     )
-
-
-class _TasksOfFix(Silent):
-    """Collects the tasks of a fix."""
-
-    def __init__(self) -> None:
-        self.tasks: list[Task] = []
-
-    def task_ended(self, task: Task) -> None:
-        self.tasks.append(task)
 
 
 def _findings_by_key(evidence: HealthEvidence) -> dict[str, HealthFinding]:
@@ -103,7 +95,7 @@ def _figure_with_remaining(volume_figure: FixFigure | None, remaining: HealthFin
     """Return the figure after a fix that has left a finding."""
     rating = remaining.severity.rating
     if volume_figure is None:
-        return FixFigure(_AFTER_LABEL, f"{remaining.title}. {remaining.fix.advice}", rating)
+        return _after_fix(f"{remaining.title}. {remaining.fix.advice}", rating)
     if remaining.kind == "volume-rising":
         return replace(volume_figure, text=f"{volume_figure.text} if the rise goes on", rating=rating)
     if remaining.kind == "volume-full":
@@ -145,12 +137,6 @@ def carry_out(
     return ""
 
 
-def _evidence_of(world: World, pause: Callable[[], None]) -> HealthEvidence:
-    evidence = HealthEvidence(world.cluster, world.now_ns, world=world)
-    evidence.pause = pause
-    return evidence
-
-
 def _volume_figure(cluster: Cluster, finding: HealthFinding, label: str) -> FixFigure | None:
     """Return the use of the volume that a finding on space is about."""
     volumes = (cluster.volumes.get(VolumeId(thing.id)) for thing in finding.objects if thing.kind == "volume")
@@ -175,16 +161,15 @@ def _fixed_figure(evidence: HealthEvidence, finding: HealthFinding, seconds: flo
     """Return the result to show for a finding that its fix has removed."""
     first = finding.objects[0]
     if finding.kind in _RESULT_SENTENCES:
-        return FixFigure(_AFTER_LABEL, _RESULT_SENTENCES[finding.kind], Rating.GOOD)
+        return _after_fix(_RESULT_SENTENCES[finding.kind], Rating.GOOD)
     if evidence.cluster.is_standalone:
         (restart,) = evidence.assessment.about(Aspect.HOST_RESTART)
-        return FixFigure(_AFTER_LABEL, restart.sentence, restart.rating)
+        return _after_fix(restart.sentence, restart.rating)
     if first.kind == "drive":
-        degraded = next(iter(evidence.assessment.about(Aspect.POOL_HEALTH)), None)
-        if degraded is not None:
-            return FixFigure(_AFTER_LABEL, degraded.sentence, degraded.rating)
+        if degraded := evidence.assessment.about(Aspect.POOL_HEALTH):
+            return _after_fix(degraded[0].sentence, degraded[0].rating)
         duration = f" after {about(seconds)}" if seconds else ""
-        return FixFigure(_AFTER_LABEL, f"All volumes are healthy{duration}.", Rating.GOOD)
+        return _after_fix(f"All volumes are healthy{duration}.", Rating.GOOD)
     figure = _node_failure_figure(evidence, first)
     gaps = doubts(evidence.cluster, Question.FAILOVER)
     if gaps and figure.rating is not Rating.BAD:
@@ -199,7 +184,7 @@ def _node_failure_figure(evidence: HealthEvidence, first: HealthObject) -> FixFi
     vm = cluster.vms.get(VmId(first.id)) if first.kind == "vm" else None
     node = vm.owner if vm is not None else NodeId(first.id)
     if node not in evidence.losses or (vm is not None and not vm.state.holds_memory):
-        return FixFigure(_AFTER_LABEL, "Other nodes can start it.", Rating.GOOD)
+        return _after_fix("Other nodes can start it.", Rating.GOOD)
     result = evidence.losses[node]
     if result.is_harmless and not result.restarts:
         result = evidence.spare.in_detail((node,))
@@ -207,9 +192,9 @@ def _node_failure_figure(evidence: HealthEvidence, first: HealthObject) -> FixFi
     if vm is not None and vm.id in result.restarts:
         text = f"{start} {vm.name} restarts on {cluster.nodes[result.restarts[vm.id]].name}"
         if vm.id in result.stopped.values():
-            return FixFigure(_AFTER_LABEL, f"{text}, where other VMs give way.", Rating.WARNING)
-        return FixFigure(_AFTER_LABEL, f"{text}.", Rating.GOOD)
+            return _after_fix(f"{text}, where other VMs give way.", Rating.WARNING)
+        return _after_fix(f"{text}.", Rating.GOOD)
     if result.answer == "yes":
-        return FixFigure(_AFTER_LABEL, f"{start} its clustered VMs restart.", Rating.GOOD)
+        return _after_fix(f"{start} its clustered VMs restart.", Rating.GOOD)
     rating = Rating.BAD if result.answer == "no" else Rating.UNKNOWN
-    return FixFigure(_AFTER_LABEL, f"{start} {result.why}.", rating)
+    return _after_fix(f"{start} {result.why}.", rating)

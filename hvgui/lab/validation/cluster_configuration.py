@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator
 
 from msgspec.structs import replace
@@ -10,12 +9,11 @@ from msgspec.structs import replace
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.results.validation import Category, Listing, ValidationFinding, Verdict
+from hvgui.cluster.results.validation import Listing, ValidationFinding, Verdict
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.storage.storage_access import lun_is_online
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,
-    ValidationTest,
     failure_finding,
     info_finding,
     needs_cluster,
@@ -23,6 +21,7 @@ from hvgui.lab.validation.definitions import (
     needs_shared_volumes,
     needs_vms,
     unreachable_node_findings,
+    validation_test,
     warning_finding,
 )
 from hvgui.lab.validation.shared_findings import from_finding, from_statement
@@ -31,12 +30,10 @@ from hvgui.requests.verdicts.node_statements import node_state_statement, quorum
 from hvgui.requests.verdicts.quorum_findings import single_node
 from hvgui.requests.verdicts.storage_statements import lun_statement, volume_state_statement
 
-_UNAVAILABLE_STATES = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
-
 
 def _list_groups(subject: ValidatedCluster) -> Listing:
     states = {state: label(state) for state in VmState}
-    owners = {node: subject.name(node) for node in subject.cluster.nodes}
+    owners = subject.cluster.node_names
     priorities = {priority: priority.name.replace("_", " ").lower() for priority in Priority}
     rows = tuple(
         (vm.name, states[vm.state], owners[vm.owner], priorities[vm.priority])
@@ -46,7 +43,6 @@ def _list_groups(subject: ValidatedCluster) -> Listing:
 
 
 def _list_networks(subject: ValidatedCluster) -> Listing:
-    cluster = subject.cluster
     rows = tuple(
         (
             network.name,
@@ -54,16 +50,15 @@ def _list_networks(subject: ValidatedCluster) -> Listing:
             network.address or "unknown",
             str(sum(subject.link(node.id, network.id) is not None for node in subject.nodes)),
         )
-        for network in cluster.networks.values()
+        for network in subject.cluster.networks.values()
     )
     return Listing(("Network", "Role", "Subnet", "Connected nodes"), rows)
 
 
 def _list_resources(subject: ValidatedCluster) -> Listing:
-    cluster = subject.cluster
     disks = tuple(
-        (lun.name, label(lun.use), "online" if lun_is_online(cluster, lun.id) else "offline")
-        for lun in subject.each(cluster.luns.values())
+        (lun.name, label(lun.use), "online" if lun_is_online(subject.cluster, lun.id) else "offline")
+        for lun in subject.luns
     )
     states = {state: label(state) for state in VmState}
     vms = tuple((vm.name, "virtual machine", states[vm.state]) for vm in subject.each(subject.clustered_vms))
@@ -75,25 +70,23 @@ def _check_node_states(subject: ValidatedCluster) -> Iterator[ValidationFinding]
         statement = node_state_statement(subject.cluster, node)
         if node.saves_power:
             remedy = "It is powered on when it is needed. You can also power it on yourself."
-            yield warning_finding(
-                node.name, f"{node.name} is {node.state_text}.", remedy, code="node-not-up", of=(node,)
-            )
+            yield warning_finding(node, f"{node.name} is {node.state_text}.", remedy, code="node-not-up")
         elif statement is not None and statement.code in ("node-paused", "node-not-up"):
-            yield from_statement(statement, node.name, (node,), fails_test=statement.code == "node-not-up")
+            yield from_statement(statement, node, fails_test=statement.code == "node-not-up")
 
 
 def _check_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for link in subject.each(subject.cluster.links.values()):
         if not link.up:
-            network = subject.cluster.networks[link.network].name
-            where = f"{subject.name(link.node)} on {network}"
-            yield from_statement(link_statement(subject.cluster, link), where, subject.ends_of(link))
+            node, network = subject.ends_of(link)
+            where = f"{node.name} on {network.name}"
+            yield from_statement(link_statement(subject.cluster, link), where, (node, network))
 
 
 def _check_disks_online(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    for lun in subject.each(subject.cluster.luns.values()):
+    for lun in subject.luns:
         if not lun_is_online(subject.cluster, lun.id):
-            yield from_statement(lun_statement(subject.cluster, lun), lun.name, (lun,), fails_test=True)
+            yield from_statement(lun_statement(subject.cluster, lun), lun, fails_test=True)
 
 
 def _check_owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -102,9 +95,7 @@ def _check_owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.owner in silent:
             text = f"{vm.name} is owned by {subject.name(vm.owner)}, which isn't responding."
-            yield failure_finding(
-                vm.name, text, "Move the virtual machine to another node.", code="node-not-up", of=(vm,)
-            )
+            yield failure_finding(vm, text, "Move the virtual machine to another node.", code="node-not-up")
 
 
 def _has_node_and_volumes(subject: ValidatedCluster, vm: VirtualMachine) -> bool:
@@ -115,18 +106,17 @@ def _has_node_and_volumes(subject: ValidatedCluster, vm: VirtualMachine) -> bool
 
 def _check_vm_states(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
-        if vm.state in _UNAVAILABLE_STATES:
+        if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL):
             advice = "Restore its storage or its node, and start it."
             detail = f"It's {label(vm.state)}."
             if vm.is_failed and _has_node_and_volumes(subject, vm):
                 advice = f"See the events of {vm.name}, remove the cause, and start it."
                 detail = "Its role has failed."
             yield failure_finding(
-                vm.name,
+                vm,
                 f"{vm.name} is unavailable.",
                 advice,
                 code="vm-failed",
-                of=(vm,),
                 detail=detail,
             )
 
@@ -177,19 +167,17 @@ def _check_volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for volume in subject.each(subject.cluster.volumes.values()):
         statement = volume_state_statement(subject.cluster, volume)
         if statement is not None and statement.code == "volume-impaired":
-            yield from_statement(statement, volume.name, (volume,))
+            yield from_statement(statement, volume)
 
 
 def _check_vm_names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for VMs with the same name, which only the cluster can tell apart."""
-    vms = subject.cluster.vms.values()
-    counts = Counter(vm.name.casefold() for vm in subject.each(vms))
-    namesakes: dict[str, list[VirtualMachine]] = {name: [] for name, count in counts.items() if count > 1}
-    if namesakes:
-        for vm in subject.each(vms):
-            if vm.name.casefold() in namesakes:
-                namesakes[vm.name.casefold()].append(vm)
+    namesakes: dict[str, list[VirtualMachine]] = {}
+    for vm in subject.each(subject.cluster.vms.values()):
+        namesakes.setdefault(vm.name.casefold(), []).append(vm)
     for same in namesakes.values():
+        if len(same) == 1:
+            continue
         yield warning_finding(
             same[0].name,
             f"{len(same)} virtual machines have the name {same[0].name}.",
@@ -200,70 +188,61 @@ def _check_vm_names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-_CLUSTER = Category.CLUSTER
 TESTS = (
-    ValidationTest(
+    validation_test(
         "cluster.groups",
-        _CLUSTER,
         "List Clustered Services and Applications",
         "Lists the clustered virtual machines with their state and owner.",
         _check_owners_up,
         needs_vms,
         _list_groups,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.networks",
-        _CLUSTER,
         "List Cluster Network Information",
         "Lists the cluster's networks, and links that are down.",
         _check_links,
         needs_cluster,
         _list_networks,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.resources",
-        _CLUSTER,
         "List Cluster Resources",
         "Lists the disks and virtual machines of the cluster.",
         _check_disks_online,
         needs_disks,
         _list_resources,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.nodes",
-        _CLUSTER,
         "Validate Node Status",
         "Checks that all nodes are up.",
         _check_node_states,
         needs_cluster,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.quorum",
-        _CLUSTER,
         "Validate Quorum Configuration",
         "Checks that the cluster has quorum, and that the quorum model suits the number of nodes.",
         _check_quorum,
         needs_cluster,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.resource-status",
-        _CLUSTER,
         "Validate Resource Status",
         "Checks that no virtual machine, role or replication has failed.",
         _check_vm_states,
         needs_vms,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.volumes",
-        _CLUSTER,
         "Validate Volume Consistency",
         "Checks that all nodes have direct access to all Cluster Shared Volumes.",
         _check_volumes,
         needs_shared_volumes,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.names",
-        _CLUSTER,
         "Validate Virtual Machine Names",
         "Checks that the names of virtual machines are unique.",
         _check_vm_names,

@@ -13,13 +13,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Link, Network
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
+from hvgui.cluster.records.storage import Lun, LunUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.validation import (
     Category,
     Listing,
-    ValidatedKind,
-    ValidatedObject,
     ValidationFinding,
     Verdict,
 )
@@ -33,21 +31,12 @@ from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.lab.failures.crashes import ClusterState
 from hvgui.lab.validation import bases
-from hvgui.lab.validation.unknowns import Basis, UnknownFact, node_failures
+from hvgui.lab.validation.unknowns import Basis, Examined, UnknownFact, examined, node_failures
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.verdicts.quorum_findings import no_witness
 
 T = TypeVar("T")
-Examined = Node | VirtualMachine | Volume | Lun | San | Network
-_KINDS: dict[type, ValidatedKind] = {
-    Node: "node",
-    VirtualMachine: "vm",
-    Volume: "volume",
-    Lun: "lun",
-    San: "san",
-    Network: "network",
-}
 NOT_KNOWN = "not read"
 """Stands in a listing for a value that the import doesn't have."""
 _ITEMS_BETWEEN_PAUSES = 64
@@ -100,6 +89,11 @@ class ValidatedCluster:
         responding = {node.id for node in self.nodes}
         return tuple(node for node in self.members if node.id not in responding)
 
+    @property
+    def luns(self) -> Iterator[Lun]:
+        """Return all LUNs, as `each` does."""
+        return self.each(self.cluster.luns.values())
+
     @cached_property
     def networks(self) -> tuple[Network, ...]:
         """Return the networks that the cluster may use."""
@@ -139,11 +133,6 @@ class ValidatedCluster:
         return tuple(vm for vm in self.each(self.cluster.vms.values()) if vm.highly_available and not vm.is_template)
 
     @cached_property
-    def are_nodes_absent(self) -> bool:
-        """Return whether a member takes no VMs, other than to save power."""
-        return any(not node.takes_vms and not node.saves_power for node in self.members)
-
-    @cached_property
     def essential_nodes(self) -> list[Node]:
         """Return the nodes whose failure stops the cluster."""
         spare = SpareCapacity(self.cluster)
@@ -152,8 +141,8 @@ class ValidatedCluster:
     @cached_property
     def no_witness(self) -> HealthFinding | None:
         """Return the finding that the cluster has no witness."""
-        stopping = [] if self.are_nodes_absent else self.essential_nodes
-        return no_witness(self.cluster, stopping, are_nodes_absent=self.are_nodes_absent)
+        stopping = [] if self.cluster.absent_nodes else self.essential_nodes
+        return no_witness(self.cluster, stopping)
 
     def unknown(self, rests_on: bases.Bases) -> list[UnknownFact]:
         """Return what the lab lacks of these facts, each once."""
@@ -218,16 +207,28 @@ class ValidationTest(msgspec.Struct, frozen=True):
     listing: Callable[[ValidatedCluster], Listing] | None = None
 
 
+def validation_test(
+    test_id: str,
+    title: str,
+    about: str,
+    check: Check,
+    needs: Need = always_applicable,
+    listing: Callable[[ValidatedCluster], Listing] | None = None,
+) -> ValidationTest:
+    """Return a test of the category with which its ID begins."""
+    category, _ = test_id.split(".")
+    return ValidationTest(test_id, Category[category.upper()], title, about, check, needs, listing)
+
+
 def unreachable_node_findings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Return a finding for each node that can't be tested."""
     for node in subject.silent_nodes:
         make_finding = warning_finding if node.saves_power else failure_finding
         yield make_finding(
-            node.name,
+            node,
             f"{node.name} is {node.state_text} and couldn't be tested.",
             "Bring the node up and validate again.",
             code="node-not-up",
-            of=(node,),
         )
 
 
@@ -267,39 +268,37 @@ def needs_testable_disks(subject: ValidatedCluster) -> str:
     )
 
 
+def _needs_cluster_with(subject: ValidatedCluster, part: object, why_not: str) -> str:
+    return needs_cluster(subject) or ("" if part else why_not)
+
+
 def needs_disks(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs a cluster with shared disks."""
-    if not subject.is_formed or subject.cluster.luns:
-        return needs_cluster(subject)
-    return "This cluster has no shared disks."
+    return _needs_cluster_with(subject, subject.cluster.luns, "This cluster has no shared disks.")
 
 
 def needs_pool(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs Storage Spaces Direct."""
-    if not subject.is_formed or subject.cluster.pool.exists:
-        return needs_cluster(subject)
-    return "This cluster has no pool of Storage Spaces Direct."
+    return _needs_cluster_with(
+        subject, subject.cluster.pool.exists, "This cluster has no pool of Storage Spaces Direct."
+    )
 
 
 def needs_shared_volumes(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs Cluster Shared Volumes."""
-    if not subject.is_formed or subject.cluster.volumes:
-        return needs_cluster(subject)
-    return "This cluster has no Cluster Shared Volumes."
+    return _needs_cluster_with(subject, subject.cluster.volumes, "This cluster has no Cluster Shared Volumes.")
 
 
 def needs_vms(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs clustered VMs."""
-    if not subject.is_formed or subject.clustered_vms:
-        return needs_cluster(subject)
-    return "This cluster has no clustered virtual machines."
+    return _needs_cluster_with(subject, subject.clustered_vms, "This cluster has no clustered virtual machines.")
 
 
 def needs_witness(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs a quorum model with a witness."""
-    if not subject.is_formed or model_of(subject.cluster).has_witness:
-        return needs_cluster(subject)
-    return "The quorum model Node Majority has no witness."
+    return _needs_cluster_with(
+        subject, model_of(subject.cluster).has_witness, "The quorum model Node Majority has no witness."
+    )
 
 
 def needs_vms_and_nodes(subject: ValidatedCluster) -> str:
@@ -329,7 +328,7 @@ APPLIES_BY: dict[Need, bases.Bases] = {
 
 def _trouble_finding(
     verdict: Verdict,
-    about: str,
+    about: str | Examined,
     sentence: str,
     remedy: str = "",
     *,
@@ -340,9 +339,12 @@ def _trouble_finding(
 ) -> ValidationFinding:
     """Return a finding that gives its test a verdict.
 
-    `about` names what it concerns, and `of` has the records of that. `sentence` is its title, and `detail` has figures
-    or lists. `code` identifies the cause for programs.
+    `about` is the record that it concerns, or a name for the records in `of`. `sentence` is its title, and `detail` has
+    figures or lists. `code` identifies the cause for programs.
     """
+    if not isinstance(about, str):
+        of = (about,)
+        about = about.name
     text = " ".join(filter(None, (sentence, consequence, detail)))
     title = sentence.removesuffix(".")
     return ValidationFinding(verdict, about, text, remedy, code, examined(of), title, consequence)
@@ -350,11 +352,6 @@ def _trouble_finding(
 
 failure_finding = partial(_trouble_finding, Verdict.FAILED)
 warning_finding = partial(_trouble_finding, Verdict.WARNING)
-
-
-def examined(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
-    """Return records as the objects of a finding."""
-    return tuple(ValidatedObject(_KINDS[type(record)], record.name, record.id) for record in records)
 
 
 def info_finding(about: str, sentence: str, *, code: str = "") -> ValidationFinding:

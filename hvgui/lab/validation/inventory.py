@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.results.validation import Listing, ValidationFinding
 from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
 )
@@ -17,14 +17,13 @@ from hvgui.lab.validation import bases
 from hvgui.lab.validation.definitions import (
     NOT_KNOWN,
     Check,
-    Need,
     ValidatedCluster,
     ValidationTest,
-    always_applicable,
     failure_finding,
     names_text,
     needs_storage_system,
     unreachable_node_findings,
+    validation_test,
     warning_finding,
 )
 
@@ -146,11 +145,10 @@ def _check_unsigned_drivers(subject: ValidatedCluster) -> Iterator[ValidationFin
         if node.installation.unsigned_drivers:
             files = names_text(node.installation.unsigned_drivers)
             yield warning_finding(
-                node.name,
+                node,
                 f"{node.name} has unsigned drivers: {files}.",
                 "Install signed drivers.",
                 code="unsigned-drivers",
-                of=(node,),
             )
 
 
@@ -160,34 +158,32 @@ def _check_nodes_have_adapters(subject: ValidatedCluster) -> Iterator[Validation
     for node in subject.nodes:
         if node.id not in connected_nodes:
             yield failure_finding(
-                node.name,
+                node,
                 f"{node.name} has no network adapters.",
                 "Connect the node to the cluster's networks.",
                 code="missing-adapter",
-                of=(node,),
             )
 
 
 def _inventory_test(
-    name: str,
+    test_id: str,
     title: str,
     about: str,
     listing: Callable[[ValidatedCluster], Listing],
     check: Check = unreachable_node_findings,
-    needs: Need = always_applicable,
 ) -> ValidationTest:
-    return ValidationTest(f"inventory.{name}", Category.INVENTORY, title, about, check, needs, listing)
+    return validation_test(test_id, title, about, check, listing=listing)
 
 
 TESTS = (
     _inventory_test(
-        "system",
+        "inventory.system",
         "List System Information",
         "Lists the manufacturer, model, domain and system drive of each node.",
         _listing_by_node("Manufacturer", "Model", "Domain", "System drive", row=_system_cells),
     ),
     _inventory_test(
-        "processors",
+        "inventory.processors",
         "List Processors",
         "Lists the processors of each node and their support for Hyper-V.",
         _listing_by_node(
@@ -195,13 +191,13 @@ TESTS = (
         ),
     ),
     _inventory_test(
-        "memory",
+        "inventory.memory",
         "List Memory Information",
         "Lists the memory of each node: installed, reserved for the host, assigned to virtual machines, and available.",
         _listing_by_node("Installed", "Reserved for the host", "Assigned", "Available", row=_memory_cells),
     ),
     _inventory_test(
-        "operating-system",
+        "inventory.operating-system",
         "List Operating System Information",
         "Lists the operating system of each node.",
         _listing_by_node(
@@ -209,37 +205,38 @@ TESTS = (
         ),
     ),
     _inventory_test(
-        "updates",
+        "inventory.updates",
         "List Software Updates",
         "Lists the software updates of each node.",
         _listing_by_node("Updates", row=_update_cells),
     ),
     _inventory_test(
-        "drivers",
+        "inventory.drivers",
         "List Unsigned Drivers",
         "Lists the unsigned drivers of each node.",
         _listing_by_node("Unsigned drivers", row=_driver_cells),
         _check_unsigned_drivers,
     ),
     _inventory_test(
-        "services",
+        "inventory.services",
         "List Services Information",
         "Lists the start type of the Cluster service, and required services that aren't running.",
         _listing_by_node("Cluster service", "Stopped", row=_service_cells),
     ),
     _inventory_test(
-        "adapters",
+        "inventory.adapters",
         "List Network Adapters",
         "Lists the network adapters of each node with network, speed and address.",
         _list_network_adapters,
         _check_nodes_have_adapters,
     ),
-    _inventory_test(
-        "storage-adapters",
+    validation_test(
+        "inventory.storage-adapters",
         "List iSCSI Host Bus Adapters",
         "Lists the path from each node to each storage system.",
+        unreachable_node_findings,
+        needs_storage_system,
         _list_storage_adapters,
-        needs=needs_storage_system,
     ),
 )
 """In the order of the wizard."""

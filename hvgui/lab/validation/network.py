@@ -9,7 +9,7 @@ from itertools import combinations
 
 from hvgui.cluster.records.network import SLOW_LINK, Link, Network, NetworkRole
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.results.validation import Listing, ValidationFinding
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
 from hvgui.cluster.rules.network.connectivity import are_joined, miss_share
 from hvgui.cluster.rules.network.switchless import direct_networks, pairs_without_cable
@@ -17,12 +17,12 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,
-    ValidationTest,
     failure_finding,
     info_finding,
     names_text,
     needs_several_nodes,
     unreachable_node_findings,
+    validation_test,
     warning_finding,
 )
 from hvgui.lab.validation.shared_findings import from_statement
@@ -37,11 +37,6 @@ MAX_LOST_SHARE = 0.01
 """Our own limit. More lost heartbeats than this mean that something is damaged."""
 _FAULTY_CABLE_BYTES_PER_SECOND = 100 * 125_000.0
 """100 Mbit/s. A link that is this slow often has a faulty cable or port."""
-_ROLE_LABELS = {
-    NetworkRole.NONE: "none",
-    NetworkRole.CLUSTER_ONLY: "cluster only",
-    NetworkRole.CLUSTER_AND_CLIENT: "cluster and client",
-}
 
 
 def _list_binding_order(subject: ValidatedCluster) -> Listing:
@@ -49,7 +44,7 @@ def _list_binding_order(subject: ValidatedCluster) -> Listing:
     rows = tuple(
         (
             network.name,
-            _ROLE_LABELS[network.role],
+            network.role.name.replace("_", " ").lower(),
             str(network.metric),
             network.address or "unknown",
             str(len(_links_of(subject, network))),
@@ -103,12 +98,11 @@ def _check_configuration(subject: ValidatedCluster) -> Iterator[ValidationFindin
     for node in subject.nodes:
         if is_misconfigured(subject.cluster, node, Misconfiguration.MIGRATION_NETWORK):
             yield warning_finding(
-                node.name,
+                node,
                 f"{node.name} accepts no live migrations on the networks that the cluster prefers.",
                 "Select the same networks for live migration in the cluster and on its nodes.",
                 code="migration-network",
                 consequence="They use the management network.",
-                of=(node,),
             )
 
 
@@ -135,14 +129,13 @@ def _check_iscsi_traffic(subject: ValidatedCluster) -> Iterator[ValidationFindin
     """Check for iSCSI on a network with cluster traffic. That works, but slows down both."""
     for san in subject.cluster.sans.values():
         if san.network is not None:
-            name = subject.cluster.networks[san.network].name
+            network = subject.cluster.networks[san.network]
             yield warning_finding(
-                name,
-                f"The network {name} is used for cluster communication and for iSCSI traffic to {san.name}.",
+                network,
+                f"The network {network.name} is used for cluster communication and for iSCSI traffic to {san.name}.",
                 f"Use a dedicated network for {san.name}. This is recommended, but not required.",
                 code="shared-iscsi",
                 consequence="Migrations and disk access slow each other down.",
-                of=(subject.cluster.networks[san.network],),
             )
 
 
@@ -150,24 +143,22 @@ def _check_all_nodes_connected(subject: ValidatedCluster, network: Network) -> I
     connected_nodes = {link.node for link in _links_of(subject, network)}
     if not connected_nodes:
         yield failure_finding(
-            network.name,
+            network,
             f"No nodes are connected to the network {network.name}.",
             "Connect the nodes to it, or remove it.",
             code="unused-network",
             consequence="The cluster can't use it.",
-            of=(network,),
         )
         return
     missing = [node.name for node in subject.nodes if node.id not in connected_nodes]
     if missing:
         verb = "has" if len(missing) == 1 else "have"
         yield failure_finding(
-            network.name,
+            network,
             f"{names_text(missing)} {verb} no adapter on the network {network.name}.",
             "Connect all nodes to all networks.",
             code="missing-adapter",
             consequence="They can't communicate over it.",
-            of=(network,),
         )
 
 
@@ -206,11 +197,8 @@ def _check_addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 
 def _check_subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    known = []
-    for network in subject.cluster.networks.values():
-        subnet = _parse_subnet(network.address)
-        if subnet:
-            known.append((network, subnet))
+    networks = subject.cluster.networks.values()
+    known = [(network, subnet) for network in networks if (subnet := _parse_subnet(network.address))]
     for (first, first_subnet), (second, second_subnet) in combinations(known, 2):
         if first_subnet.version == second_subnet.version and first_subnet.overlaps(second_subnet):
             yield failure_finding(
@@ -263,7 +251,7 @@ def _check_communication(subject: ValidatedCluster) -> Iterator[ValidationFindin
     cluster = subject.cluster
     for network in cluster.networks.values():
         if network.is_reported_partitioned:
-            yield from_statement(partition_statement(network), network.name, (network,), code="reported")
+            yield from_statement(partition_statement(network), network, code="reported")
     # Most nodes have nothing to report with each other, and 64 nodes make 2,016 pairs.
     has_troubled_network = any(network.partition or network.heartbeat_loss for network in subject.networks)
     sound_nodes: set[NodeId] = set()
@@ -324,8 +312,7 @@ def _has_sound_links(subject: ValidatedCluster, node: NodeId) -> bool:
 def _check_latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the round trip time between the two slowest nodes of each network."""
     for network in subject.networks:
-        links_or_none = (subject.link(node.id, network.id) for node in subject.nodes)
-        links = [link for link in links_or_none if link is not None]
+        links = filter(None, (subject.link(node.id, network.id) for node in subject.nodes))
         slowest = sorted(links, key=lambda link: -link.latency_seconds)[:2]
         if len(slowest) < 2:
             continue
@@ -334,22 +321,20 @@ def _check_latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         text = f"The round-trip time between {ends} over the network {network.name} is {format_seconds(seconds)}"
         if seconds > MAX_ROUND_TRIP_SECONDS:
             yield failure_finding(
-                network.name,
+                network,
                 f"{text}.",
                 "Use another network, or reduce the distance between the nodes.",
                 code="round-trip-too-long",
                 consequence="Heartbeats may arrive too late.",
                 detail=f"A cluster requires less than {format_seconds(MAX_ROUND_TRIP_SECONDS)}.",
-                of=(network,),
             )
         elif seconds > ADVISED_ROUND_TRIP_SECONDS:
             yield warning_finding(
-                network.name,
+                network,
                 f"{text}.",
                 "Find out what delays the packets.",
                 code="round-trip-long",
                 consequence="That slows down live migration and redirected access.",
-                of=(network,),
             )
 
 
@@ -391,65 +376,57 @@ def _check_speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 def _check_firewall(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.firewall_open:
-            yield from_statement(firewall_statement(node), node.name, (node,))
+            yield from_statement(firewall_statement(node), node)
 
 
 TESTS = (
-    ValidationTest(
+    validation_test(
         "network.binding-order",
-        Category.NETWORK,
         "List Network Binding Order",
         "Lists the networks in the order in which the cluster uses them.",
         unreachable_node_findings,
         listing=_list_binding_order,
     ),
-    ValidationTest(
+    validation_test(
         "network.configuration",
-        Category.NETWORK,
         "Validate Cluster Network Configuration",
         "Checks that at least two networks allow cluster communication, and that all nodes are connected to them.",
         _check_configuration,
     ),
-    ValidationTest(
+    validation_test(
         "network.ip",
-        Category.NETWORK,
         "Validate IP Configuration",
         "Checks that the addresses of adapters are unique.",
         _check_addresses,
     ),
-    ValidationTest(
+    validation_test(
         "network.subnets",
-        Category.NETWORK,
         "Validate Multiple Subnet Properties",
         "Checks that each network has a separate subnet, and that the addresses of its adapters belong to it.",
         _check_subnets,
     ),
-    ValidationTest(
+    validation_test(
         "network.communication",
-        Category.NETWORK,
         "Validate Network Communication",
         "Checks that all nodes can communicate with each other over more than one network.",
         _check_communication,
         needs_several_nodes,
     ),
-    ValidationTest(
+    validation_test(
         "network.latency",
-        Category.NETWORK,
         "Validate Network Latency",
         "Checks that the round-trip time is less than half a second.",
         _check_latency,
         needs_several_nodes,
     ),
-    ValidationTest(
+    validation_test(
         "network.speed",
-        Category.NETWORK,
         "Validate Network Speed",
         "Checks that links have at least 1 Gbit/s, and the same speed within a network.",
         _check_speed,
     ),
-    ValidationTest(
+    validation_test(
         "network.firewall",
-        Category.NETWORK,
         "Validate Windows Firewall Configuration",
         "Checks that the firewalls of the nodes allow cluster traffic.",
         _check_firewall,

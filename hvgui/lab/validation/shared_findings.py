@@ -9,7 +9,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.validation import ValidatedObject, ValidationFinding, Verdict
 from hvgui.cluster.rules.health.catalogue import RULE_OF_STATE
-from hvgui.lab.validation.definitions import Examined, examined
+from hvgui.lab.validation.unknowns import Examined, examined
 from hvgui.requests.findings.parts import severity_of
 from hvgui.requests.health.report import HealthFinding
 
@@ -17,9 +17,17 @@ _RULE_OF_KIND = {state.finding_kind: rule for state, rule in RULE_OF_STATE.items
 
 
 def from_statement(
-    statement: Statement, about: str, of: Iterable[Examined] = (), *, code: str = "", fails_test: bool = False
+    statement: Statement,
+    about: str | Examined,
+    of: Iterable[Examined] = (),
+    *,
+    code: str = "",
+    fails_test: bool = False,
 ) -> ValidationFinding:
     """Return a statement of the assessment as a finding. `code` replaces the statement's own code."""
+    if not isinstance(about, str):
+        of = (about,)
+        about = about.name
     return ValidationFinding(
         _verdict(statement.rating),
         about,

@@ -15,7 +15,7 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
-from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.results.validation import Listing, ValidationFinding
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import (
     with_mark,
@@ -36,6 +36,7 @@ from hvgui.cluster.rules.storage.storage_access import (
     reaches_lun,
     redirection_networks,
 )
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_rate, format_seconds
 from hvgui.lab.validation.bases import SYSTEM_DRIVES
 from hvgui.lab.validation.definitions import (
@@ -51,6 +52,7 @@ from hvgui.lab.validation.definitions import (
     needs_testable_disks,
     needs_witness,
     unreachable_node_findings,
+    validation_test,
     warning_finding,
 )
 from hvgui.lab.validation.shared_findings import from_finding, from_statement
@@ -90,63 +92,50 @@ def _list_disks(subject: ValidatedCluster) -> Listing:
             subject.name(lun.owner) if lun.owner is not None else "none",
             "online" if lun_is_online(cluster, lun.id) else "offline",
         )
-        for lun in subject.each(cluster.luns.values())
+        for lun in subject.luns
     )
     return Listing(("Disk", "Storage system", "Size", "Use", "Owner", "State"), rows)
 
 
 def _list_potential_disks(subject: ValidatedCluster) -> Listing:
-    rows = tuple(
-        (lun.name, _size_text(subject, lun), _availability_text(subject, lun))
-        for lun in subject.each(subject.cluster.luns.values())
-    )
+    rows = tuple((lun.name, _size_text(subject, lun), _availability_text(subject, lun)) for lun in subject.luns)
     return Listing(("Disk", "Size", "Available on"), rows)
 
 
 def _availability_text(subject: ValidatedCluster, lun: Lun) -> str:
-    excluded_nodes = _nodes_not_presented_to(subject, lun)
-    if excluded_nodes:
+    if excluded_nodes := _nodes_not_presented_to(subject, lun):
         return f"all nodes except {names_text(excluded_nodes)}"
     return NOT_KNOWN if subject.is_imported else "all nodes"
 
 
 def _nodes_not_presented_to(subject: ValidatedCluster, lun: Lun) -> list[str]:
     """Return the names of the nodes that the disk isn't presented to."""
-    if lun.paths is None:
-        return []
-    return [node.name for node in subject.nodes if node.id not in lun.paths]
+    return [node.name for node in subject.nodes if lun.paths is not None and node.id not in lun.paths]
 
 
 def _check_storage_systems(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     yield from unreachable_node_findings(subject)
     for san in subject.cluster.sans.values():
         if not san.up:
-            yield _san_down_finding(san)
+            yield from_statement(san_statement(san), san)
         if san.is_pool and subject.cluster.pool_doubt:
             yield warning_finding(
-                san.name,
+                san,
                 subject.cluster.pool_doubt,
                 "Run Test-Cluster on the real cluster.",
                 code="pool-not-read",
-                of=(san,),
             )
 
 
-def _san_down_finding(san: San) -> ValidationFinding:
-    return from_statement(san_statement(san), san.name, (san,))
-
-
 def _check_presented_to_all_nodes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    for lun in subject.each(subject.cluster.luns.values()):
-        excluded_nodes = _nodes_not_presented_to(subject, lun)
-        if excluded_nodes:
+    for lun in subject.luns:
+        if excluded_nodes := _nodes_not_presented_to(subject, lun):
             yield failure_finding(
-                lun.name,
+                lun,
                 f"{lun.name} isn't presented to {names_text(excluded_nodes)}.",
                 "Present the LUN to all nodes.",
                 code="lun-not-presented",
                 consequence="The other nodes can't own it, and have no direct access.",
-                of=(lun,),
             )
     if not subject.cluster.luns:
         yield warning_finding(
@@ -162,7 +151,7 @@ def _check_paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     for san in cluster.sans.values():
         if not san.up:
-            yield _san_down_finding(san)
+            yield from_statement(san_statement(san), san)
             continue
         for node in subject.nodes:
             if not path_is_up(cluster, node.id, san.id):
@@ -170,9 +159,9 @@ def _check_paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                     path_statement(node, san), f"{node.name} – {san.name}", (node, san), fails_test=True
                 )
         yield from _check_path_speeds(subject, san)
-    for lun in subject.each(cluster.luns.values()):
+    for lun in subject.luns:
         if not lun.up and not cluster.pool.is_san(lun.san):
-            yield from_statement(lun_statement(cluster, lun), lun.name, (lun,), fails_test=True)
+            yield from_statement(lun_statement(cluster, lun), lun, fails_test=True)
 
 
 def _check_path_speeds(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
@@ -182,88 +171,85 @@ def _check_path_speeds(subject: ValidatedCluster, san: San) -> Iterator[Validati
         slowest = min(paths, key=lambda path: path.bytes_per_second)
         text = f"The paths to {san.name} have different speeds, and {subject.name(slowest.node)} has the slowest"
         yield warning_finding(
-            san.name,
+            san,
             f"{text} ({format_rate(slowest.bytes_per_second)}).",
             "Use the same speed for all nodes.",
             code="uneven-paths",
             consequence="Disks are slower on some nodes.",
-            of=(san,),
         )
 
 
 # Tests of the disks themselves
 
 
-def _skipped_disk_notes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    for lun in subject.each(subject.cluster.luns.values()):
-        if lun.id in subject.in_use and lun.id not in subject.take_offline:
-            yield info_finding(lun.name, f"{lun.name} is online and in use ({label(lun.use)}), so it was skipped.")
+def _disk_test(test_id: str, title: str, about: str, check: Check) -> ValidationTest:
+    """Return a test that skips the disks in use, and says so."""
+
+    def check_with_notes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+        for lun in subject.luns:
+            if lun.id in subject.in_use and lun.id not in subject.take_offline:
+                yield info_finding(lun.name, f"{lun.name} is online and in use ({label(lun.use)}), so it was skipped.")
+        yield from check(subject)
+
+    return validation_test(test_id, title, about, check_with_notes, needs_testable_disks)
 
 
 def _check_latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _skipped_disk_notes(subject)
     for san in subject.cluster.sans.values():
         if not any(lun.san == san.id for lun in subject.tested_disks):
             continue
         text = f"A disk operation on {san.name} takes {format_seconds(san.latency_seconds)}"
         if san.latency_seconds > MAX_LATENCY_SECONDS:
             yield failure_finding(
-                san.name,
+                san,
                 f"{text}.",
                 "Repair the storage system.",
                 code="storage-too-slow",
                 consequence="The cluster treats its disks as failed.",
-                of=(san,),
             )
         elif san.latency_seconds > ADVISED_LATENCY_SECONDS:
             yield warning_finding(
-                san.name,
+                san,
                 f"{text}.",
                 "Use faster storage, or reduce the load.",
                 code="storage-slow",
                 consequence="That slows down the guests.",
-                of=(san,),
             )
 
 
 def _check_arbitration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that each node can defend the disk and take it over."""
-    yield from _skipped_disk_notes(subject)
     for lun in subject.each(subject.tested_disks):
         cut_off_nodes = [node.name for node in subject.nodes if not reaches_lun(subject.cluster, node.id, lun)]
         if cut_off_nodes:
             names = names_text(cut_off_nodes)
             pronoun = "it" if len(cut_off_nodes) == 1 else "they"
             yield failure_finding(
-                lun.name,
+                lun,
                 f"{names} can't take ownership of {lun.name} because {pronoun} can't access the LUN.",
                 "Restore the path, the LUN or the storage system, and present the LUN to all nodes.",
                 code="lun-inaccessible",
-                of=(lun,),
             )
 
 
 def _check_failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check whether a disk can fail over from its owner, and to how many nodes."""
-    yield from _skipped_disk_notes(subject)
     for lun in subject.each(subject.tested_disks):
         possible_owners = [
             node.name for node in subject.nodes if node.id != lun.owner and reaches_lun(subject.cluster, node.id, lun)
         ]
         if not possible_owners:
             yield failure_finding(
-                lun.name,
+                lun,
                 f"{lun.name} can't fail over because no other node can access it.",
                 "Present the LUN to a second node, and make sure that its path is up.",
                 code="lun-inaccessible",
-                of=(lun,),
             )
 
 
 def _check_simultaneous_failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that all disks of one owner can move to another node at once, as they do when the owner fails."""
-    yield from _skipped_disk_notes(subject)
-    owned: defaultdict[int, list[Lun]] = defaultdict(list)
+    owned: defaultdict[NodeId, list[Lun]] = defaultdict(list)
     for lun in subject.tested_disks:
         if lun.owner is not None:
             owned[lun.owner].append(lun)
@@ -271,7 +257,7 @@ def _check_simultaneous_failover(subject: ValidatedCluster) -> Iterator[Validati
         others = [node for node in subject.nodes if node.id != owner]
         if any(all(reaches_lun(subject.cluster, node.id, lun) for lun in luns) for node in others):
             continue
-        name = subject.cluster.nodes[luns[0].owner].name if luns[0].owner is not None else ""
+        name = subject.name(owner)
         disks = names_text(lun.name for lun in luns)
         yield failure_finding(
             name,
@@ -283,50 +269,47 @@ def _check_simultaneous_failover(subject: ValidatedCluster) -> Iterator[Validati
 
 
 def _check_reservations(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _skipped_disk_notes(subject)
     for san in subject.cluster.sans.values():
         disks = [lun.name for lun in subject.tested_disks if lun.san == san.id]
         if disks and not san.persistent_reservations:
             yield failure_finding(
-                san.name,
+                san,
                 f"{san.name} doesn't support SCSI-3 persistent reservations, which {names_text(disks)} need.",
                 "Turn them on in the storage system, or use one that supports them.",
                 code="no-reservations",
                 consequence="The cluster can't decide which node owns a disk.",
-                of=(san,),
             )
 
 
 def _check_sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
-    for lun in subject.each(cluster.luns.values()):
+    for lun in subject.luns:
         if lun.size_bytes < MIN_DISK_BYTES:
             yield failure_finding(
-                lun.name,
+                lun,
                 f"{lun.name} is too small to use ({format_bytes(lun.size_bytes)}).",
                 "Extend the LUN.",
                 code="lun-too-small",
                 consequence="It can't hold a useful file system.",
-                of=(lun,),
             )
     for volume in subject.each(cluster.volumes.values()):
         lun = cluster.luns[volume.lun]
         if volume.size_bytes > lun.size_bytes:
             sizes = f"{format_bytes(volume.size_bytes)} on {lun.name} of {format_bytes(lun.size_bytes)}"
             yield failure_finding(
-                volume.name,
+                volume,
                 f"The size of {volume.name} is invalid: {sizes}.",
                 "Extend the LUN, or create the volume again.",
                 code="volume-too-large",
                 consequence="Some of its free space doesn't exist.",
-                of=(volume,),
             )
 
 
 def _check_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
+    cut_off_nodes = [node.name for node in subject.nodes if not reaches_witness(cluster, node.id)]
     if not model_of(cluster).needs_disk:
-        yield from _check_external_witness(subject)
+        yield from _check_external_witness(subject, cut_off_nodes)
         yield from _check_witness_share_location(subject)
         return
     chosen = witness_lun(cluster)
@@ -340,30 +323,27 @@ def _check_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
         return
     lun = cluster.luns[chosen]
-    cut_off_nodes = [node.name for node in subject.nodes if not reaches_witness(cluster, node.id)]
     if not lun.up:
-        yield from_statement(lun_statement(cluster, lun), lun.name, (lun,), fails_test=True)
+        yield from_statement(lun_statement(cluster, lun), lun, fails_test=True)
     elif cut_off_nodes:
         yield failure_finding(
-            lun.name,
+            lun,
             f"{names_text(cut_off_nodes)} can't access the disk witness {lun.name}.",
             "Present the LUN to all nodes, and restore its path and storage system.",
             code="witness-disk-inaccessible" if cluster.sans[lun.san].up else "lun-offline",
             consequence="They can't count on its vote.",
-            of=(lun,),
         )
     if lun.size_bytes < MIN_WITNESS_BYTES:
         yield warning_finding(
-            lun.name,
+            lun,
             f"The disk witness {lun.name} has only {format_bytes(lun.size_bytes)}.",
             "Use a larger disk.",
             code="witness-small",
             consequence="At least 512 MB is recommended.",
-            of=(lun,),
         )
 
 
-def _check_external_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_external_witness(subject: ValidatedCluster, cut_off_nodes: list[str]) -> Iterator[ValidationFinding]:
     """Check a witness outside the cluster's storage: a file share or a cloud blob."""
     settings = subject.cluster.quorum
     name = settings.witness_share or "the file share witness"
@@ -371,9 +351,7 @@ def _check_external_witness(subject: ValidatedCluster) -> Iterator[ValidationFin
         name = f"the cloud witness {settings.cloud_account}".strip()
     if finding := failed_witness(subject.cluster):
         yield from_finding(finding, "witness-down", name, fails_test=True)
-        return
-    cut_off_nodes = [node.name for node in subject.nodes if not reaches_witness(subject.cluster, node.id)]
-    if cut_off_nodes:
+    elif cut_off_nodes:
         yield failure_finding(
             name,
             f"{names_text(cut_off_nodes)} can't access {name}.",
@@ -395,70 +373,66 @@ def _check_witness_share_location(subject: ValidatedCluster) -> Iterator[Validat
         yield from_finding(witness_in_dfs(cluster), "witness-in-dfs", share)
 
 
-def _disk_test(name: str, title: str, about: str, check: Check) -> ValidationTest:
-    return ValidationTest(f"storage.{name}", Category.STORAGE, title, about, check, needs_testable_disks)
-
-
 DISK_TESTS = (
-    ValidationTest(
+    validation_test(
         "storage.disks",
-        Category.STORAGE,
         "List All Disks",
         "Lists the LUNs of all storage systems.",
         _check_storage_systems,
         needs_storage_system,
         _list_disks,
     ),
-    ValidationTest(
+    validation_test(
         "storage.potential",
-        Category.STORAGE,
         "List Potential Cluster Disks",
         "Lists the LUNs that all nodes can access, which is required for cluster disks.",
         _check_presented_to_all_nodes,
         needs_storage_system,
         _list_potential_disks,
     ),
-    ValidationTest(
+    validation_test(
         "storage.paths",
-        Category.STORAGE,
         "Validate Storage Paths",
         "Checks that storage systems and LUNs are available, and that all nodes have a path to them.",
         _check_paths,
         needs_storage_system,
     ),
-    _disk_test("latency", "Validate Disk Access Latency", "Checks that disks respond quickly enough.", _check_latency),
     _disk_test(
-        "arbitration",
+        "storage.latency", "Validate Disk Access Latency", "Checks that disks respond quickly enough.", _check_latency
+    ),
+    _disk_test(
+        "storage.arbitration",
         "Validate Disk Arbitration",
         "Checks that all nodes can take ownership of each disk.",
         _check_arbitration,
     ),
     _disk_test(
-        "failover", "Validate Disk Failover", "Checks that each disk can fail over to another node.", _check_failover
+        "storage.failover",
+        "Validate Disk Failover",
+        "Checks that each disk can fail over to another node.",
+        _check_failover,
     ),
     _disk_test(
-        "simultaneous",
+        "storage.simultaneous",
         "Validate Simultaneous Failover",
         "Checks that all disks of a node can fail over to another node at the same time.",
         _check_simultaneous_failover,
     ),
     _disk_test(
-        "reservation",
+        "storage.reservation",
         "Validate SCSI-3 Persistent Reservation",
         "Checks that the storage systems support SCSI-3 persistent reservations.",
         _check_reservations,
     ),
-    ValidationTest(
+    validation_test(
         "storage.sizes",
-        Category.STORAGE,
         "Validate Disk Sizes",
         "Checks that disks are large enough, and that volumes fit on their LUNs.",
         _check_sizes,
         needs_storage_system,
     ),
-    ValidationTest(
+    validation_test(
         "storage.witness",
-        Category.STORAGE,
         "Validate Witness",
         "Checks that the witness is available to all nodes, and that a disk witness is large enough.",
         _check_witness,
@@ -513,26 +487,23 @@ def _check_csv_settings(subject: ValidatedCluster) -> Iterator[ValidationFinding
 def _check_volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     lun = cluster.luns[volume.lun]
-    excluded_nodes = _nodes_not_presented_to(subject, lun)
-    if excluded_nodes:
+    if excluded_nodes := _nodes_not_presented_to(subject, lun):
         yield failure_finding(
-            volume.name,
+            volume,
             f"{volume.name} is on {lun.name}, which isn't presented to {names_text(excluded_nodes)}.",
             "Present the LUN to all nodes.",
             code="lun-not-presented",
             consequence="The other nodes can't own it, and have no direct access.",
-            of=(volume,),
         )
     if not is_working(cluster, volume.coordinator):
         yield failure_finding(
-            volume.name,
+            volume,
             f"The coordinator of {volume.name}, {subject.name(volume.coordinator)}, is down.",
             "Move the volume to another node, or bring the coordinator up.",
             code="node-not-up",
-            of=(volume,),
         )
     if volume.state is not VolumeState.DIRECT and (statement := volume_state_statement(cluster, volume)):
-        yield from_statement(statement, volume.name, (volume,), code="volume-not-direct")
+        yield from_statement(statement, volume, code="volume-not-direct")
     pass_through_vms = [
         cluster.vms[vm].name
         for vm in cluster.vms_on_lun(lun.id)
@@ -543,30 +514,28 @@ def _check_volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterato
             f"{lun.name}, which contains {volume.name}, is also a pass-through disk of {names_text(pass_through_vms)}."
         )
         yield failure_finding(
-            volume.name,
+            volume,
             text,
             "Use another LUN for the pass-through disk.",
             code="volume-passed-through",
             consequence="The volume and the guest use the same disk.",
-            of=(volume,),
         )
 
 
 def _check_csv_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that every node has a network to every coordinator, which redirected I/O needs."""
-    name = subject.cluster.name
-    networks = redirection_networks(subject.cluster)
+    cluster = subject.cluster
+    networks = redirection_networks(cluster)
     if not networks:
         yield failure_finding(
-            name,
+            cluster.name,
             "No network that allows cluster communication can be used for redirected access.",
             "Allow cluster communication on a network.",
             code="no-redirection-network" if subject.networks else "no-cluster-network",
             consequence="A node that loses its storage path loses its volumes.",
         )
         return
-    coordinators = dict.fromkeys(volume.coordinator for volume in _cluster_shared_volumes(subject.cluster))
-    cluster = subject.cluster
+    coordinators = dict.fromkeys(volume.coordinator for volume in _cluster_shared_volumes(cluster))
     nodes = {*coordinators, *(node.id for node in subject.nodes)}
     # The usual case: one intact network connects all nodes, so that no pair has to be checked.
     for network in networks:
@@ -577,7 +546,7 @@ def _check_csv_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding
             node.name
             for node in subject.nodes
             if node.id != coordinator
-            and not any(are_joined(subject.cluster, network, node.id, coordinator) for network in networks)
+            and not any(are_joined(cluster, network, node.id, coordinator) for network in networks)
         ]
         if cut_off_nodes:
             coordinator_name = subject.name(coordinator)
@@ -602,26 +571,23 @@ def _check_free_space(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 
 SHARED_VOLUME_TESTS = (
-    ValidationTest(
+    validation_test(
         "storage.csv-settings",
-        Category.STORAGE,
         "Validate CSV Settings",
         "Checks that nodes, disks and volumes are configured correctly for Cluster Shared Volumes.",
         _check_csv_settings,
         needs_shared_volumes,
         _list_volumes,
     ),
-    ValidationTest(
+    validation_test(
         "storage.csv-networks",
-        Category.STORAGE,
         "Validate CSV Network Bindings",
         "Checks that all nodes can communicate with all coordinators over a cluster network.",
         _check_csv_networks,
         needs_shared_volumes,
     ),
-    ValidationTest(
+    validation_test(
         "storage.csv-space",
-        Category.STORAGE,
         "Validate Volume Space",
         "Checks that volumes have enough free space.",
         _check_free_space,

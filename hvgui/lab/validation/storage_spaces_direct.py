@@ -6,13 +6,13 @@ The limits are from Microsoft's "Hardware requirements", "Plan volumes" and "Und
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.network import GIGABIT, Network
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
-from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.results.validation import Listing, ValidationFinding
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage.pool_capacity import capacity
@@ -26,26 +26,21 @@ from hvgui.cluster.rules.storage.storage_access import storage_networks
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.lab.validation.definitions import (
-    Check,
     ValidatedCluster,
-    ValidationTest,
     failure_finding,
     names_text,
     needs_pool,
+    validation_test,
     warning_finding,
 )
 from hvgui.lab.validation.shared_findings import from_finding, from_statement
-from hvgui.requests.findings.drives import failed_drives, weak_drive
+from hvgui.requests.findings.drives import failed_drives, weak_drive, weak_drives
 from hvgui.requests.verdicts.pool_statements import MORE_RESERVE, pool_reserve_statements, pool_space_statements
 
 SMALL_POOL_NODES = 3
 SMALL_POOL_BYTES_PER_SECOND = 10 * GIGABIT
 LARGE_POOL_BYTES_PER_SECOND = 25 * GIGABIT
 """The recommended speed of a storage network with up to `SMALL_POOL_NODES` nodes, and with more."""
-
-
-def _pool_name(subject: ValidatedCluster) -> str:
-    return subject.cluster.sans[subject.cluster.pool.san].name
 
 
 def _list_drives(subject: ValidatedCluster) -> Listing:
@@ -96,13 +91,11 @@ def _check_equal_drives(subject: ValidatedCluster) -> Iterator[ValidationFinding
 
 
 def _check_drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    pool = subject.cluster.pool
     yield from _check_equal_drives(subject)
     for drive, finding in failed_drives(subject.cluster):
         yield from_finding(finding, "drive-failed", fails_test=drive.state is DriveState.FAILED)
-    for drive in pool.weak_drives:
-        if drive.node in subject.cluster.nodes:
-            yield from_finding(weak_drive(subject.cluster, drive), "drive-failing")
+    for drive in weak_drives(subject.cluster):
+        yield from_finding(weak_drive(subject.cluster, drive), "drive-failing")
 
 
 def _check_volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -122,7 +115,7 @@ def _check_volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 def _check_reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
-    name = _pool_name(subject)
+    name = cluster.sans[cluster.pool.san].name
     yield from (from_statement(statement, name) for statement in pool_space_statements(cluster))
     without_room = [from_statement(statement, name) for statement in pool_reserve_statements(cluster)]
     yield from without_room
@@ -142,56 +135,49 @@ def _check_reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
-    count = len(subject.cluster.pool.nodes)
+    count = len(cluster.pool.nodes)
     advised_speed = SMALL_POOL_BYTES_PER_SECOND if count <= SMALL_POOL_NODES else LARGE_POOL_BYTES_PER_SECOND
-    nodes_by_only_network: dict[str, list[str]] = {}
-    nodes_by_slow_network: dict[tuple[str, float], list[str]] = {}
+    nodes_by_only_network: dict[Network, list[str]] = {}
+    nodes_by_slow_network: dict[tuple[Network, float], list[str]] = {}
     for node in subject.nodes:
         networks = [cluster.networks[network] for network in storage_networks(cluster, node.id)]
         if not networks:
             yield failure_finding(
-                node.name,
+                node,
                 f"{node.name} has no network for storage traffic.",
                 "Restore its links.",
                 code="no-storage-network",
                 consequence="It can't access the drives of other nodes.",
-                of=(node,),
             )
         elif len(networks) == 1:
-            nodes_by_only_network.setdefault(networks[0].name, []).append(node.name)
+            nodes_by_only_network.setdefault(networks[0], []).append(node.name)
         for network in networks:
             link = cluster.links[node.id, network.id]
             if link.bytes_per_second < advised_speed and subject.knows_speed(link):
-                nodes_by_slow_network.setdefault((network.name, link.bytes_per_second), []).append(node.name)
-    for name, nodes in nodes_by_only_network.items():
+                nodes_by_slow_network.setdefault((network, link.bytes_per_second), []).append(node.name)
+    for network, nodes in nodes_by_only_network.items():
         yield warning_finding(
-            name,
-            f"{name} is the only storage network of {names_text(nodes)}.",
+            network,
+            f"{network.name} is the only storage network of {names_text(nodes)}.",
             "Connect every node to two networks that only allow cluster communication.",
             code="single-storage-network",
             consequence="One broken link or device interrupts the storage traffic of a node.",
-            of=_named_networks(subject, name),
         )
-    for (name, speed), nodes in nodes_by_slow_network.items():
-        text = f"{name} has {format_link_speed(speed)} on {names_text(nodes)}."
+    for (network, speed), nodes in nodes_by_slow_network.items():
+        text = f"{network.name} has {format_link_speed(speed)} on {names_text(nodes)}."
         rdma = " with RDMA" if count > SMALL_POOL_NODES else ""
         yield warning_finding(
-            name,
+            network,
             text,
             f"Use at least {format_link_speed(advised_speed)}{rdma} for {count} nodes.",
             code="slow-storage-network",
             consequence="That slows down writes and repairs.",
-            of=_named_networks(subject, name),
         )
-
-
-def _named_networks(subject: ValidatedCluster, name: str) -> list[Network]:
-    return [network for network in subject.cluster.networks.values() if network.name == name]
 
 
 def _check_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
-    model = model_of(subject.cluster)
+    model = model_of(cluster)
     count = len(cluster.pool.nodes)
     remedy = "Configure a file share witness or a cloud witness."
     if model.needs_disk:
@@ -206,32 +192,42 @@ def _check_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         yield from_finding(subject.no_witness, "no-witness", fails_test=count == 2)
 
 
-def _pool_test(
-    name: str, title: str, about: str, check: Check, listing: Callable[[ValidatedCluster], Listing] | None = None
-) -> ValidationTest:
-    return ValidationTest(f"storage.pool-{name}", Category.STORAGE, title, about, check, needs_pool, listing)
-
-
 TESTS = (
-    _pool_test(
-        "drives",
+    validation_test(
+        "storage.pool-drives",
         "Validate Pool Drives",
         "Checks that all nodes have the same drives for Storage Spaces Direct, and that these work.",
         _check_drives,
+        needs_pool,
         _list_drives,
     ),
-    _pool_test("volumes", "Validate Pool Volumes", "Checks that all volumes of the pool are healthy.", _check_volumes),
-    _pool_test(
-        "reserve", "Validate Pool Reserve", "Checks that the pool has room to rebuild a failed drive.", _check_reserve
+    validation_test(
+        "storage.pool-volumes",
+        "Validate Pool Volumes",
+        "Checks that all volumes of the pool are healthy.",
+        _check_volumes,
+        needs_pool,
     ),
-    _pool_test(
-        "networks",
+    validation_test(
+        "storage.pool-reserve",
+        "Validate Pool Reserve",
+        "Checks that the pool has room to rebuild a failed drive.",
+        _check_reserve,
+        needs_pool,
+    ),
+    validation_test(
+        "storage.pool-networks",
         "Validate Pool Networks",
         "Checks that every node has two storage networks that are fast enough.",
         _check_networks,
+        needs_pool,
     ),
-    _pool_test(
-        "witness", "Validate Pool Witness", "Checks that the witness suits Storage Spaces Direct.", _check_witness
+    validation_test(
+        "storage.pool-witness",
+        "Validate Pool Witness",
+        "Checks that the witness suits Storage Spaces Direct.",
+        _check_witness,
+        needs_pool,
     ),
 )
 """In the order of the wizard."""

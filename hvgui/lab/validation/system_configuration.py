@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import capabilities, runs_version
-from hvgui.cluster.results.validation import Category, ValidationFinding
+from hvgui.cluster.results.validation import ValidationFinding
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
@@ -18,13 +18,11 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.validation import bases
 from hvgui.lab.validation.definitions import (
     Check,
-    Need,
     ValidatedCluster,
-    ValidationTest,
-    always_applicable,
     failure_finding,
     names_text,
     needs_several_nodes,
+    validation_test,
     warning_finding,
 )
 
@@ -144,12 +142,11 @@ def _check_domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in nodes:
         if not node.domain:
             yield failure_finding(
-                node.name,
+                node,
                 f"{node.name} isn't joined to a domain.",
                 "Join the node to the domain of the other nodes.",
                 code="no-domain",
                 consequence="It can't join the cluster again.",
-                of=(node,),
             )
         elif cluster_domain and node.domain.lower() != cluster_domain:
             text = (
@@ -157,12 +154,11 @@ def _check_domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 f"{subject.cluster.domain}."
             )
             yield failure_finding(
-                node.name,
+                node,
                 text,
                 f"Join it to {subject.cluster.domain}.",
                 code="other-domain",
                 consequence="All nodes of a cluster must be in the same domain.",
-                of=(node,),
             )
     if not cluster_domain and len(domains) > 1:
         domain_names = ", ".join(sorted(domains))
@@ -179,12 +175,11 @@ def _check_drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
             yield warning_finding(
-                node.name,
+                node,
                 f"{node.name} has unsigned drivers: {names_text(node.installation.unsigned_drivers)}.",
                 "Install signed drivers from their manufacturers.",
                 code="unsigned-drivers",
                 consequence="Their origin can't be verified.",
-                of=(node,),
             )
 
 
@@ -192,12 +187,11 @@ def _check_cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFind
     for node in subject.nodes:
         if not node.installation.cluster_service_automatic:
             yield failure_finding(
-                node.name,
+                node,
                 f"The Cluster service of {node.name} doesn't start automatically.",
                 "Set its start type to Automatic.",
                 code="service-not-automatic",
                 consequence="The node stays out of the cluster after a restart.",
-                of=(node,),
             )
 
 
@@ -209,12 +203,11 @@ def _check_required_services(subject: ValidatedCluster) -> Iterator[ValidationFi
                 f"{names_text(node.installation.stopped_services)}."
             )
             yield failure_finding(
-                node.name,
+                node,
                 text,
                 "Start them, and set their start type to Automatic.",
                 code="services-stopped",
                 consequence="The cluster fails validation.",
-                of=(node,),
             )
 
 
@@ -222,12 +215,11 @@ def _check_memory_dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]
     for node in subject.nodes:
         if not node.installation.memory_dump:
             yield warning_finding(
-                node.name,
+                node,
                 f"{node.name} doesn't save a memory dump.",
                 "Select a kernel memory dump under Startup and Recovery.",
                 code="no-memory-dump",
                 consequence="If Windows stops unexpectedly, the cause can't be analyzed.",
-                of=(node,),
             )
 
 
@@ -235,12 +227,11 @@ def _check_virtualization(subject: ValidatedCluster) -> Iterator[ValidationFindi
     for node in subject.nodes:
         if not node.hardware_virtualisation:
             yield failure_finding(
-                node.name,
+                node,
                 f"{node.name} has no hardware virtualization, or it is disabled in the firmware.",
                 "Enable Intel VT or AMD-V, or use another processor.",
                 code="no-virtualization",
                 consequence="Virtual machines can't start there.",
-                of=(node,),
             )
 
 
@@ -254,35 +245,33 @@ def _check_processor_features(subject: ValidatedCluster) -> Iterator[ValidationF
             lacking = [feature for feature in offered if feature not in node.processor.features]
             if lacking:
                 yield warning_finding(
-                    node.name,
+                    node,
                     f"The processors of {node.name} lack features of other nodes.",
                     "Turn on processor compatibility for these virtual machines, or use the same processors in "
                     "all nodes.",
                     code="uneven-features",
                     consequence="Virtual machines that use them can't live migrate to it.",
                     detail=f"It lacks {names_text(lacking, 6)}.",
-                    of=(node,),
                 )
+    lacking_slat = [node for node in nodes if not node.processor.slat]
     if needs_slat(subject.cluster.profile):
-        for node in nodes:
-            if not node.processor.slat:
-                yield failure_finding(
-                    node.name,
-                    f"The processors of {node.name} lack Second Level Address Translation.",
-                    "Replace the processors.",
-                    code="no-slat",
-                    consequence="Hyper-V of this release requires it.",
-                    of=(node,),
-                )
-    elif len({node.processor.slat for node in nodes}) > 1:
-        without = names_text(node.name for node in nodes if not node.processor.slat)
+        for node in lacking_slat:
+            yield failure_finding(
+                node,
+                f"The processors of {node.name} lack Second Level Address Translation.",
+                "Replace the processors.",
+                code="no-slat",
+                consequence="Hyper-V of this release requires it.",
+            )
+    elif 0 < len(lacking_slat) < len(nodes):
+        without = names_text(node.name for node in lacking_slat)
         yield warning_finding(
             without,
             f"{without} has no Second Level Address Translation.",
             "Use processors with SLAT in all nodes.",
             code="uneven-slat",
             consequence="Virtual machines need more memory and processor time there.",
-            of=(node for node in nodes if not node.processor.slat),
+            of=lacking_slat,
         )
 
 
@@ -299,7 +288,7 @@ def _check_hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     check_processors = _sameness_check(
         "uneven-processors",
         bases.PROCESSORS,
-        lambda _, node: _processor_text(node),
+        lambda _, node: f"{node.processor.sockets} × {node.processor.model} ({node.processor.logical} logical)",
         "The nodes have different processors.",
         _UNEVEN_HARDWARE_ADVICE,
         "A small node may not be able to replace a large one.",
@@ -310,10 +299,6 @@ def _check_hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
 
 
 _UNEVEN_HARDWARE_ADVICE = "Plan for the smallest node, which must be able to replace the largest one."
-
-
-def _processor_text(node: Node) -> str:
-    return f"{node.processor.sockets} × {node.processor.model} ({node.processor.logical} logical)"
 
 
 def _check_limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -329,32 +314,30 @@ def _check_limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-def _system_test(name: str, title: str, about: str, check: Check, needs: Need = always_applicable) -> ValidationTest:
-    return ValidationTest(f"system.{name}", Category.SYSTEM, title, about, check, needs)
-
-
 TESTS = (
-    _system_test(
-        "active-directory",
+    validation_test(
+        "system.active-directory",
         "Validate Active Directory Configuration",
         "Checks that all nodes are joined to the same domain.",
         _check_domain,
     ),
-    _system_test("drivers", "Validate All Drivers Signed", "Checks that all drivers are signed.", _check_drivers),
-    _system_test(
-        "cluster-service",
+    validation_test(
+        "system.drivers", "Validate All Drivers Signed", "Checks that all drivers are signed.", _check_drivers
+    ),
+    validation_test(
+        "system.cluster-service",
         "Validate Cluster Service and Driver Settings",
         "Checks that the Cluster service starts automatically.",
         _check_cluster_service,
     ),
-    _system_test(
-        "memory-dump",
+    validation_test(
+        "system.memory-dump",
         "Validate Memory Dump Settings",
         "Checks that nodes save a memory dump when Windows stops unexpectedly.",
         _check_memory_dump,
     ),
-    _system_test(
-        "installation-option",
+    validation_test(
+        "system.installation-option",
         "Validate Operating System Installation Option",
         "Checks that all nodes use the full installation, or all use Server Core.",
         _sameness_check(
@@ -367,14 +350,14 @@ TESTS = (
         ),
         needs_several_nodes,
     ),
-    _system_test(
-        "required-services",
+    validation_test(
+        "system.required-services",
         "Validate Required Services",
         "Checks that the services that a cluster requires are running.",
         _check_required_services,
     ),
-    _system_test(
-        "architecture",
+    validation_test(
+        "system.architecture",
         "Validate Same Processor Architecture",
         "Checks that all nodes have the same processor architecture.",
         _sameness_check(
@@ -386,15 +369,15 @@ TESTS = (
         ),
         needs_several_nodes,
     ),
-    _system_test(
-        "versions",
+    validation_test(
+        "system.versions",
         "Validate Operating System Versions",
         "Checks that all nodes run the same release of Windows.",
         _check_versions,
         needs_several_nodes,
     ),
-    _system_test(
-        "service-packs",
+    validation_test(
+        "system.service-packs",
         "Validate Service Pack Levels",
         "Checks that all nodes have the same service pack.",
         _sameness_check(
@@ -407,8 +390,8 @@ TESTS = (
         ),
         needs_several_nodes,
     ),
-    _system_test(
-        "updates",
+    validation_test(
+        "system.updates",
         "Validate Software Update Levels",
         "Checks that all nodes have the same software updates.",
         _sameness_check(
@@ -423,8 +406,8 @@ TESTS = (
         ),
         needs_several_nodes,
     ),
-    _system_test(
-        "system-drive",
+    validation_test(
+        "system.system-drive",
         "Validate System Drive Variable",
         "Checks that all nodes have the same system drive letter, and free space there.",
         _sameness_check(
@@ -438,8 +421,8 @@ TESTS = (
         ),
         needs_several_nodes,
     ),
-    _system_test(
-        "manufacturers",
+    validation_test(
+        "system.manufacturers",
         "Validate Matching Processor Manufacturers",
         "Checks that all processors are from the same vendor. Virtual machines can't live migrate between Intel "
         "and AMD.",
@@ -453,28 +436,28 @@ TESTS = (
         ),
         needs_several_nodes,
     ),
-    _system_test(
-        "features",
+    validation_test(
+        "system.features",
         "Validate Processor Features",
         "Checks that the processors of all nodes support the same features.",
         _check_processor_features,
         needs_several_nodes,
     ),
-    _system_test(
-        "hardware",
+    validation_test(
+        "system.hardware",
         "Validate Memory and Processors",
         "Checks that all nodes have the same amount of memory and processors.",
         _check_hardware,
         needs_several_nodes,
     ),
-    _system_test(
-        "virtualisation",
+    validation_test(
+        "system.virtualisation",
         "Validate Hardware Virtualization",
         "Checks that virtual machines can run on all nodes.",
         _check_virtualization,
     ),
-    _system_test(
-        "limits",
+    validation_test(
+        "system.limits",
         "Validate Platform Limits",
         "Checks that nodes and virtual machines are within the limits of the platform.",
         _check_limits,

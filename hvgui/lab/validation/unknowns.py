@@ -7,9 +7,18 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
+from hvgui.cluster.records.network import Network
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.storage import Volume
-from hvgui.cluster.results.validation import NOT_COLLECTED, NOT_READ, ValidatedObject, ValidationFinding, Verdict
+from hvgui.cluster.records.storage import Lun, San, Volume
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.validation import (
+    NOT_COLLECTED,
+    NOT_READ,
+    ValidatedKind,
+    ValidatedObject,
+    ValidationFinding,
+    Verdict,
+)
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy, open_gaps
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import capitalized
@@ -17,6 +26,20 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _RUN_TEST_CLUSTER = "Run Test-Cluster on the real cluster."
 _MAX_NAMES = 4
+Examined = Node | VirtualMachine | Volume | Lun | San | Network
+_KINDS: dict[type, ValidatedKind] = {
+    Node: "node",
+    VirtualMachine: "vm",
+    Volume: "volume",
+    Lun: "lun",
+    San: "san",
+    Network: "network",
+}
+
+
+def examined(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
+    """Return records as the objects of a finding."""
+    return tuple(ValidatedObject(_KINDS[type(record)], record.name, record.id) for record in records)
 
 
 class UnknownFact(NamedTuple):
@@ -52,7 +75,7 @@ Basis = Callable[[Cluster], Iterable[UnknownFact]]
 
 def never_read(phrase: str) -> Basis:
     """Return the basis for something that no import has."""
-    return lambda _: (UnknownFact(f"The import has no data on {phrase}.", _RUN_TEST_CLUSTER),)
+    return of_cluster(phrase, lambda _: True)
 
 
 def read(*topics: Topic) -> Basis:
@@ -72,9 +95,9 @@ def node_failures(cluster: Cluster) -> list[UnknownFact]:
 
 def _unknown_fact_of_gap(cluster: Cluster, gap: FactGap) -> UnknownFact:
     objects = (
-        *(ValidatedObject("node", cluster.nodes[node].name, node) for node in gap.nodes if node in cluster.nodes),
-        *(ValidatedObject("vm", cluster.vms[vm].name, vm) for vm in gap.vms if vm in cluster.vms),
-        *(ValidatedObject("volume", cluster.volumes[key].name, key) for key in gap.volumes if key in cluster.volumes),
+        *examined(cluster.nodes[node] for node in gap.nodes if node in cluster.nodes),
+        *examined(cluster.vms[vm] for vm in gap.vms if vm in cluster.vms),
+        *examined(cluster.volumes[volume] for volume in gap.volumes if volume in cluster.volumes),
     )
     sentence = f"{capitalized(gap_clause(cluster, gap))}."
     if gap.topic is Topic.POOL:
@@ -84,24 +107,12 @@ def _unknown_fact_of_gap(cluster: Cluster, gap: FactGap) -> UnknownFact:
 
 def of_nodes(phrase: str, is_lacking: Callable[[Cluster, Node], bool]) -> Basis:
     """Return the basis for a value that each node should have."""
-
-    def unknown(cluster: Cluster) -> Iterator[UnknownFact]:
-        nodes = (node for node in cluster.member_nodes if is_lacking(cluster, node))
-        return _unknown_fact_of_objects(phrase, tuple(ValidatedObject("node", node.name, node.id) for node in nodes))
-
-    return unknown
+    return lambda cluster: _unknown_of(phrase, (node for node in cluster.member_nodes if is_lacking(cluster, node)))
 
 
 def of_volumes(phrase: str, is_lacking: Callable[[Cluster, Volume], bool]) -> Basis:
     """Return the basis for a value that each volume should have."""
-
-    def unknown(cluster: Cluster) -> Iterator[UnknownFact]:
-        volumes = (volume for volume in cluster.volumes.values() if is_lacking(cluster, volume))
-        return _unknown_fact_of_objects(
-            phrase, tuple(ValidatedObject("volume", volume.name, volume.id) for volume in volumes)
-        )
-
-    return unknown
+    return lambda cluster: _unknown_of(phrase, (one for one in cluster.volumes.values() if is_lacking(cluster, one)))
 
 
 def of_cluster(phrase: str, is_lacking: Callable[[Cluster], bool]) -> Basis:
@@ -110,7 +121,7 @@ def of_cluster(phrase: str, is_lacking: Callable[[Cluster], bool]) -> Basis:
     return lambda cluster: (unknown,) if is_lacking(cluster) else ()
 
 
-def _unknown_fact_of_objects(phrase: str, objects: tuple[ValidatedObject, ...]) -> Iterator[UnknownFact]:
-    if objects:
+def _unknown_of(phrase: str, records: Iterable[Examined]) -> Iterator[UnknownFact]:
+    if objects := examined(records):
         names = list_names([thing.name for thing in objects], _MAX_NAMES)
         yield UnknownFact(f"The import has no data on {phrase} of {names}.", _RUN_TEST_CLUSTER, objects)

@@ -6,31 +6,39 @@ from collections.abc import Iterator
 
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.validation import Category, ValidationFinding
+from hvgui.cluster.results.validation import ValidationFinding
 from hvgui.cluster.results.verdict import (
     Failure,
     ReasonCode,
     VerdictValue,
 )
 from hvgui.cluster.rules.knowledge.details import may_lack_components
-from hvgui.cluster.rules.network.switches import every_switch, vms_on_switch
+from hvgui.cluster.rules.network.switches import every_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.lab.failures.crashes import try_harmful_crashes
 from hvgui.lab.failures.verdicts import loss_as_tried, verdict_of_trial
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,
-    ValidationTest,
     failure_finding,
     names_text,
     needs_vms,
     needs_vms_and_nodes,
+    validation_test,
     warning_finding,
 )
 from hvgui.lab.validation.shared_findings import from_finding
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.n_minus_1 import LossResult
-from hvgui.requests.findings.tied_vms import has_one_owner, local_disk, local_file, local_iso, missing_switch, one_owner
+from hvgui.requests.findings.tied_vms import (
+    clustered_vms_on,
+    has_one_owner,
+    local_disk,
+    local_file,
+    local_iso,
+    missing_switch,
+    one_owner,
+)
 from hvgui.requests.verdicts.failure_text import (
     failure_sentence,
 )
@@ -41,42 +49,39 @@ _MAX_VMS_TRIED = 32_000
 _MORE_MEMORY_ADVICE = "Add memory or a node, or shut down less important virtual machines."
 
 
-def _check_possible_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     up = {node.id for node in subject.nodes}
     members = {node.id for node in subject.members}
-    has_several_nodes = len(members) > 1
     for vm in subject.each(subject.clustered_vms):
         possible = vm.possible_owners
         if possible is None:
             continue
         if not possible:
             yield failure_finding(
-                vm.name,
+                vm,
                 f"{vm.name} has no possible owners, so it can't run on any node.",
                 "Select its possible owners.",
                 code="no-owner",
-                of=(vm,),
             )
         elif not up.intersection(possible):
             yield failure_finding(
-                vm.name,
+                vm,
                 f"None of the possible owners of {vm.name} is up.",
                 "Bring one of them up, or select others.",
                 code="node-not-up",
-                of=(vm,),
             )
-        elif has_several_nodes and has_one_owner(vm, members):
+        elif len(members) > 1 and has_one_owner(vm, members):
             yield from_finding(one_owner(subject.cluster, vm, stays_offline=True), "one-owner")
         impossible_preferred = [subject.name(node) for node in vm.preferred_owners if node not in possible]
         if impossible_preferred and possible:
             yield warning_finding(
-                vm.name,
+                vm,
                 f"{names_text(impossible_preferred)} is a preferred owner of {vm.name}, but not a possible owner.",
                 "Add it to the possible owners, or remove it from the preferred owners.",
                 code="one-owner" if len(possible) == 1 else "preferred-not-possible",
                 consequence="The preference has no effect.",
-                of=(vm,),
             )
+    yield from _check_current_owners(subject)
 
 
 def _check_storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -91,7 +96,7 @@ def _check_storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield from_finding(local_iso(cluster, vm, stays_offline=True), "local-iso")
 
 
-def _check_cluster_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that a VM's network is available on every node that the VM may move to."""
     cluster = subject.cluster
     missing: dict[NetworkId, set[NodeId]] = {
@@ -108,13 +113,13 @@ def _check_cluster_networks(subject: ValidatedCluster) -> Iterator[ValidationFin
                     f"{names_text(subject.name(node) for node in lacking)}."
                 )
                 yield failure_finding(
-                    vm.name,
+                    vm,
                     text,
                     "Connect these nodes to the network, or remove them from the possible owners.",
                     code="vm-network-missing",
                     consequence="The virtual machine can't use it there.",
-                    of=(vm,),
                 )
+    yield from _check_switches(subject)
 
 
 def _check_switches(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -123,7 +128,7 @@ def _check_switches(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for switch in every_switch(cluster):
         lacking = [node for node in subject.nodes if not switch.is_on(node.id)]
         if lacking:
-            using = [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
+            using = clustered_vms_on(cluster, switch)
             offline = [vm for vm in using if _has_switch_nowhere_else(subject, cluster.vms[vm], switch)]
             finding = missing_switch(cluster, switch, lacking, using, offline)
             yield from_finding(finding, "missing-switch", switch.name, fails_test=bool(using))
@@ -134,34 +139,25 @@ def _has_switch_nowhere_else(subject: ValidatedCluster, vm: VirtualMachine, swit
     return vm.state.holds_memory and not any(map(switch.is_on, others))
 
 
-def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _check_cluster_networks(subject)
-    yield from _check_switches(subject)
-
-
 def _check_integration_services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if not vm.guest.integration_components:
-            text = f"Integration services aren't installed in {vm.name}."
-            # Only generation 1 has emulated devices.
-            detail = "It uses slow emulated devices." if vm.generation == 1 else ""
             yield warning_finding(
-                vm.name,
-                text,
+                vm,
+                f"Integration services aren't installed in {vm.name}.",
                 "Install the integration services.",
                 code="no-integration-services",
                 consequence="It has no heartbeat and can't be shut down.",
-                detail=detail,
-                of=(vm,),
+                # Only generation 1 has emulated devices.
+                detail="It uses slow emulated devices." if vm.generation == 1 else "",
             )
         elif may_lack_components(vm):
             yield warning_finding(
-                vm.name,
+                vm,
                 f"{vm.name} sends no heartbeat.",
                 "Check that in the guest.",
                 code="no-integration-services",
                 consequence="If its guest lacks integration services, it can't be shut down.",
-                of=(vm,),
             )
 
 
@@ -198,7 +194,7 @@ def _check_failover_capacity(subject: ValidatedCluster) -> Iterator[ValidationFi
             sentence = f"{sentence.removesuffix('.')} for {vm_names(subject.cluster, vms_without_memory, 4)}."
         remedy = _MORE_MEMORY_ADVICE if loss.lacks_memory else "Use What if to see each virtual machine."
         make_finding = failure_finding if verdict.value is VerdictValue.NO else warning_finding
-        yield make_finding(node.name, sentence, remedy, code=reason.code.value, of=(node,))
+        yield make_finding(node, sentence, remedy, code=reason.code.value)
 
 
 def _check_current_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
@@ -206,56 +202,45 @@ def _check_current_owners(subject: ValidatedCluster) -> Iterator[ValidationFindi
     for vm in subject.each(subject.clustered_vms):
         if vm.possible_owners and vm.owner not in vm.possible_owners:
             yield warning_finding(
-                vm.name,
+                vm,
                 f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners.",
                 "Migrate it, or add the node to its possible owners.",
                 code="on-impossible-owner",
                 consequence="It can't return there after it has moved.",
-                of=(vm,),
             )
 
 
-def _check_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _check_possible_owners(subject)
-    yield from _check_current_owners(subject)
-
-
 TESTS = (
-    ValidationTest(
+    validation_test(
         "cluster.owners",
-        Category.CLUSTER,
         "Validate Possible Owners",
         "Checks that each virtual machine can run on more than one node that is up.",
         _check_owners,
         needs_vms,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.vm-storage",
-        Category.CLUSTER,
         "Validate Hyper-V Virtual Machine Storage Configuration",
         "Checks that the disks of clustered virtual machines are on shared storage, and that no disk chain is damaged.",
         _check_storage,
         needs_vms,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.vm-networks",
-        Category.CLUSTER,
         "Validate Hyper-V Virtual Machine Network Configuration",
         "Checks that the networks and virtual switches of virtual machines exist on all of their possible owners.",
         _check_networks,
         needs_vms,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.integration",
-        Category.CLUSTER,
         "Validate Hyper-V Integration Services Version",
         "Checks that integration services are installed in all guests.",
         _check_integration_services,
         needs_vms,
     ),
-    ValidationTest(
+    validation_test(
         "cluster.spare-memory",
-        Category.CLUSTER,
         "Validate Capacity for Failover",
         "Checks that the remaining nodes can restart all virtual machines if any node fails.",
         _check_failover_capacity,

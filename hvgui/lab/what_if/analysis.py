@@ -27,11 +27,13 @@ from hvgui.cluster.results.verdict import (
     VerdictValue,
 )
 from hvgui.cluster.results.what_if import (
+    PLACE_KINDS,
     RoomLeft,
     WhatIfCase,
     WhatIfKind,
     WhatIfOutcome,
     WhatIfReport,
+    outcomes_of,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubts
 from hvgui.cluster.rules.storage.pool_health import has_data, pool_quorum, present_outage
@@ -53,11 +55,6 @@ from hvgui.requests.verdicts.failures import FailureVerdicts, place_failures, wo
 from hvgui.requests.verdicts.node_statements import CpuShares
 
 MORE_LOAD = 1.1
-_PLACES = (
-    (WhatIfKind.SITE, "site"),
-    (WhatIfKind.RACK, "rack"),
-    (WhatIfKind.CHASSIS, "chassis"),
-)
 _ASPECTS_OF_DRAWBACKS = {
     ReasonCode.OVERLOADED: Aspect.PROCESSORS,
     ReasonCode.PROCESSORS_SHORT: Aspect.PROCESSORS,
@@ -92,7 +89,7 @@ def cases_of(
 
 def up_nodes(cluster: Cluster) -> tuple[NodeId, ...]:
     """Return the IDs of the running nodes."""
-    return tuple(sorted(node.id for node in cluster.nodes.values() if node.is_up))
+    return tuple(sorted(node.id for node in cluster.up_nodes))
 
 
 def crashes_of(nodes: Sequence[NodeId], count: int) -> tuple[WhatIfCase, ...]:
@@ -266,7 +263,7 @@ def _worst_failure(outcomes: Sequence[WhatIfOutcome], count: int) -> FailureVerd
 def _failures_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
     """Return the sentences on the failures of nodes, sites, racks and drives."""
     others = _places_text(cluster, outcomes) + _drives_text(cluster, outcomes)
-    if others and not any(outcome.case.kind is WhatIfKind.CRASH for outcome in outcomes):
+    if others and not outcomes_of(outcomes, WhatIfKind.CRASH):
         # Without a sentence on nodes before it, the first "It" has to become the cluster's name.
         return f"{cluster.name}{others.removeprefix(' It')}"
     return _drawback_text(cluster, outcomes) + _nodes_text(cluster, outcomes, survives) + others
@@ -287,15 +284,14 @@ def _nodes_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: i
     if limit is not None and reason is not None and reason.code is ReasonCode.STAYS_DOWN:
         return failure_sentence(cluster, limit)  # No trial counts a VM that was down before.
     if limit is None or reason is None or (limit.value is VerdictValue.NO and reason.code not in OF_LOAD):
-        names = {node.id: node.name for node in cluster.nodes.values()}
-        return conclusion(cluster.name, names, len(up_nodes(cluster)), outcomes)
+        return conclusion(cluster.name, cluster.node_names, len(up_nodes(cluster)), outcomes)
     why = reason_clause(cluster, reason)
     can = ""
     if survives:
-        can = f"{cluster.name} can sustain the failure of any {_node_count_text(survives)}. "
+        can = f"{cluster.name} can sustain the failure of any {_count_text(survives)}. "
     if limit.value is VerdictValue.UNKNOWN:
         if survives:
-            return f"{can}It isn't known whether it can sustain the failure of {_node_count_text(survives + 1)}: {why}."
+            return f"{can}It isn't known whether it can sustain the failure of {_count_text(survives + 1)}: {why}."
         return f"It isn't known whether {cluster.name} can sustain the failure of a node: {why}."
     subject = "It" if survives else cluster.name
     lost = " and ".join(cluster.nodes[node].name for node in limit.failure.nodes)
@@ -306,8 +302,9 @@ def _places_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Describe whether the cluster survives the loss of each site, rack and chassis, and which VMs are stored there."""
     text = ""
     stored = dict[VmId, str]()
-    for kind, noun in _PLACES:
-        tried = [outcome for outcome in outcomes if outcome.case.kind is kind]
+    for kind in PLACE_KINDS:
+        noun = kind.place_kind
+        tried = outcomes_of(outcomes, kind)
         values = {outcome.case.place: outcome.verdict.value for outcome in tried if outcome.verdict is not None}
         if bad := [place for place, value in values.items() if value is VerdictValue.NO]:
             # Each of them alone: "and" would read as if they failed together.
@@ -331,7 +328,7 @@ def _drives_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Describe whether the cluster survives the failure of a drive, also together with a node, and its repair."""
     text = ""
     for kind, noun in ((WhatIfKind.DRIVE, "drive"), (WhatIfKind.NODE_AND_DRIVE, "node together with a drive")):
-        tried = [outcome for outcome in outcomes if outcome.case.kind is kind]
+        tried = outcomes_of(outcomes, kind)
         if bad := [outcome for outcome in tried if not outcome.is_survived]:
             worst = max(bad, key=_damage_rank)
             text += (
@@ -344,13 +341,11 @@ def _drives_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
             which = f"any {noun}" if are_all else f"a {noun} in the simulated cases"
             text += f" It can sustain the failure of {which}."
             if kind is WhatIfKind.DRIVE:
-                slowest = max(tried, key=_repair_difficulty)
+                slowest = max(
+                    tried, key=lambda trial: (not trial.has_room_for_repair, trial.repair_seconds or math.inf)
+                )
                 text += f" {repair_text(slowest)}"
     return text
-
-
-def _repair_difficulty(outcome: WhatIfOutcome) -> tuple[bool, float]:
-    return not outcome.has_room_for_repair, outcome.repair_seconds or math.inf
 
 
 def _unclustered_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
@@ -375,9 +370,9 @@ def _power_saving_text(cluster: Cluster) -> str:
 def failure_matrix(report: WhatIfReport, nodes: Sequence[NodeId]) -> list[list[int | None]]:
     """Return for each pair of nodes how many VMs stay offline if both fail, and for each node if it fails alone.
 
-    None: not tried.
+    None: not tried. Only kept for programs that were written for 0.3.
     """
-    crashes = (outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH)
+    crashes = outcomes_of(report.outcomes, WhatIfKind.CRASH)
     offline_counts = {outcome.case.nodes: len(outcome.offline) for outcome in crashes}
     return [[offline_counts.get(tuple(sorted({first, second}))) for second in nodes] for first in nodes]
 
@@ -434,7 +429,7 @@ def tolerated_failures(outcomes: Sequence[WhatIfOutcome], up: int) -> int:
 
 def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Return the summary as a sentence."""
-    crashes = [outcome for outcome in outcomes if outcome.case.kind is WhatIfKind.CRASH]
+    crashes = outcomes_of(outcomes, WhatIfKind.CRASH)
     if not crashes:
         return "No failures were simulated."
     survives = tolerated_failures(outcomes, up)
@@ -446,7 +441,7 @@ def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Seq
     # The text begins with what the cluster sustains, and goes on to the smallest loss that it doesn't.
     good = ""
     if survives:
-        good = f"{cluster} can sustain the failure of any {_node_count_text(survives)}: {restarting} restart"
+        good = f"{cluster} can sustain the failure of any {_count_text(survives)}: {restarting} restart"
     bad = [crash for crash in crashes if not crash.is_survived]
     if not bad:
         return _success_text(cluster, good, crashes, survives, up)
@@ -462,17 +457,16 @@ def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Seq
     if len(failed) == 1 or len(_crashes_of_size(outcomes, fewest)) < possible_count:
         return f"{begins} the failure of {lost}, which {_damage_text(worst)}."
     if len(failed) == possible_count:
-        which = f"the failure of any {_node_count_text(fewest)}"
+        which = f"the failure of any {_count_text(fewest)}"
     elif fewest == 1:
         which = f"the failure of {list_names([names[crash.case.nodes[0]] for crash in failed], word='or')}"
     else:
-        which = f"{len(failed):,} of the {possible_count:,} possible failures of {_node_count_text(fewest)}"
+        which = f"{len(failed):,} of the {possible_count:,} possible failures of {_count_text(fewest)}"
     return f"{begins} {which}. For example, the failure of {lost} {_damage_text(worst)}."
 
 
 def _crashes_of_size(outcomes: Sequence[WhatIfOutcome], count: int) -> list[WhatIfOutcome]:
-    crashes = (outcome for outcome in outcomes if outcome.case.kind is WhatIfKind.CRASH)
-    return [crash for crash in crashes if len(crash.case.nodes) == count]
+    return [crash for crash in outcomes_of(outcomes, WhatIfKind.CRASH) if len(crash.case.nodes) == count]
 
 
 def _success_text(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], survives: int, up: int) -> str:
@@ -484,7 +478,7 @@ def _success_text(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], sur
     possible_count = math.comb(up, max_nodes)
     begins = good or f"{cluster} can sustain the failures that were simulated"
     were = "was" if tried == 1 else "were"
-    failures = f"{possible_count} possible failures of {_node_count_text(max_nodes)}"
+    failures = f"{possible_count} possible failures of {_count_text(max_nodes)}"
     return f"{begins}. Only {tried} of {failures} {were} simulated."
 
 
@@ -497,18 +491,14 @@ def _damage_text(outcome: WhatIfOutcome) -> str:
         return f"couldn't be simulated ({outcome.refused.rstrip('.')})"
     if not outcome.has_quorum:
         return "costs the quorum"
-    if count := len(outcome.offline_volumes):
-        volumes = "one volume" if count == 1 else f"{count} volumes"
-        vms = f" and {_vm_count_text(len(outcome.clustered_down))}" if outcome.clustered_down else ""
-        return f"leaves {volumes}{vms} offline"
+    vms = _count_text(len(outcome.clustered_down), "virtual machine")
+    if outcome.offline_volumes:
+        volumes = _count_text(len(outcome.offline_volumes), "volume")
+        return f"leaves {volumes} and {vms} offline" if outcome.clustered_down else f"leaves {volumes} offline"
     if not outcome.clustered_down:
-        return f"leaves {_vm_count_text(len(outcome.cut_off))} without a network"
-    return f"leaves {_vm_count_text(len(outcome.clustered_down))} offline"
+        return f"leaves {_count_text(len(outcome.cut_off), 'virtual machine')} without a network"
+    return f"leaves {vms} offline"
 
 
-def _node_count_text(count: int) -> str:
-    return "one node" if count == 1 else f"{count} nodes"
-
-
-def _vm_count_text(count: int) -> str:
-    return "one virtual machine" if count == 1 else f"{count} virtual machines"
+def _count_text(count: int, noun: str = "node") -> str:
+    return f"one {noun}" if count == 1 else f"{count} {noun}s"

@@ -26,7 +26,13 @@ from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.messages.errors import CLOSED, LabError, fail_future, resolve_future
 from hvgui.lab.what_if.analysis import report_of
-from hvgui.lab.what_if.trial import remaining_capacity, remaining_capacity_from_state, run_trial, run_trial_from_state
+from hvgui.lab.what_if.trial import (
+    load_world,
+    remaining_capacity,
+    remaining_capacity_from_state,
+    run_trial,
+    run_trial_from_state,
+)
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.lab.workers.process_pool import ProgressCallback, WorkerPool, between_steps, pool_size, worker_data
@@ -232,7 +238,7 @@ def _has_finished(calculation: RemoteCalculation[Any], study: Study) -> bool:
 
 
 def _run_trials(world: World, data: bytes, study: Study, workers: int) -> None:
-    load = partial(_load_world, data)
+    load = partial(load_world, data)
     canceled = partial(StudyCanceledError, "The analysis was canceled.")
     with WorkerPool(workers, load=load, is_low_priority=True, closed_error=canceled) as pool:
         study.workers = workers
@@ -266,11 +272,6 @@ def _collect_results(pool: WorkerPool, study: Study) -> None:
             outcome, seconds = finished.result()
             study.time(numbers[finished], seconds)
             study.take(numbers[finished], outcome)
-
-
-def _load_world(data: bytes) -> tuple[World, FailureVerdicts]:
-    world = saved_world.restore(data)
-    return world, FailureVerdicts(world.cluster)
 
 
 def _world_of_worker() -> tuple[World, FailureVerdicts]:

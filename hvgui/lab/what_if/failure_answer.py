@@ -18,7 +18,9 @@ from hvgui.cluster.results.harm_answer import (
     led_by_harm,
     rated,
     reasons_of_job,
+    remark_with,
     under_headline,
+    with_quiet_line,
 )
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import duration_text
@@ -98,14 +100,13 @@ def _until_back_label(harm: Harm) -> str:
 
 def _already_unavailable_text(trial: FailureTrial) -> str:
     """Return which VMs the answer doesn't count, and what the failure also takes from them."""
-    before = trial.before
-    after = trial.world.cluster
-    vms = [before.vms[vm] for vm in trial.already_unavailable]
+    vms = [trial.before.vms[vm] for vm in trial.already_unavailable]
     if not vms:
         return ""
     subject = f"{few_names([vm.name for vm in vms])} {plural(len(vms), 'is', 'are')} already unavailable"
     lost = "node"
-    hit = [vm for vm in vms if before.nodes[vm.owner].is_up and not after.nodes[vm.owner].is_up]
+    lost_nodes = trial.lost_nodes
+    hit = [vm for vm in vms if vm.owner in lost_nodes]
     if not hit:
         lost = "storage"
         hit = [vm for vm in vms if _loses_storage(trial, vm)]
@@ -133,10 +134,8 @@ def _remarks_of_forecast(told: Brief, forecast: Forecast, harm: Harm) -> Iterato
 
 def _remarks_on_down_vms(trial: FailureTrial, harm: Harm) -> Iterator[Remark]:
     """Yield what the verdict says of VMs that were down before their node failed, and that the harm leaves out."""
-    after = trial.world.cluster
-    lost_nodes = [node.id for node in trial.before.nodes.values() if node.is_up and not after.nodes[node.id].is_up]
     harmed = {entry.vm for entry in harm.vms}
-    for reason in down_vm_reasons(trial.before, lost_nodes):
+    for reason in down_vm_reasons(trial.before, trial.lost_nodes):
         if vms := tuple(vm for vm in reason.vms if vm not in harmed):
             yield Remark(reason.code.verdict.rating, f"{reason_clause(trial.before, replace(reason, vms=vms))}.")
 
@@ -159,11 +158,9 @@ def _with_way_back(brief: Brief, forecast: Forecast, harm: Harm, *, has_down_vms
         way_back = f"{subject.capitalize()} would {verb} if nothing prevents the start."
     elif any(remark.rating is Rating.UNKNOWN for remark in brief.remarks):
         way_back = f"If the assumed values are right, {subject} would {verb}."
-    note = next((remark for remark in brief.remarks if remark.code == LOST_REDUNDANCY), None)
-    if note is None:
-        return replace(brief, outcome=way_back)
-    remarks = tuple(remark for remark in brief.remarks if remark is not note)
-    return replace(brief, outcome=f"{way_back} {note.text}", remarks=remarks)
+    if note := remark_with(brief, LOST_REDUNDANCY):
+        return replace(with_quiet_line(brief, note), outcome=f"{way_back} {note.text}")
+    return replace(brief, outcome=way_back)
 
 
 def remarks_beyond_harm(
@@ -193,9 +190,9 @@ def remarks_beyond_harm(
 def partition_text(trial: FailureTrial) -> str:
     """Return which side of a partition keeps running."""
     after = trial.world.cluster
-    running = [node.name for node in after.nodes.values() if node.is_up]
-    stopped = [node.name for node in trial.before.nodes.values() if node.is_up and not after.nodes[node.id].is_up]
-    already_out = [node.name for node in after.nodes.values() if node.is_member and not node.is_up]
+    running = [node.name for node in after.up_nodes]
+    stopped = [after.nodes[node].name for node in trial.lost_nodes]
+    already_out = [node.name for node in after.member_nodes if not node.is_up]
     if not stopped and already_out:
         return f"No more nodes will leave the cluster. It still runs without {list_names(already_out)}."
     if not stopped:

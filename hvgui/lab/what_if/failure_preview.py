@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
@@ -68,8 +68,6 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
     aftermath = forecast.aftermath or aftermath_of(trial.before, trial.world, trial.offline)
     outages = tuple(outages_in(trial.world, trial.recorder))
     network_losses = tuple(loss for outage in outages for loss in outage.network_losses)
-    was_up = [node.id for node in trial.before.nodes.values() if node.is_up]
-    lost_nodes = tuple(node for node in was_up if not aftermath.nodes[node].is_up)
     warnings = [problem for failure in failures for problem in failure.check(trial.before)]
     harm = _harm_of(trial, world, outages, is_late)
     remarks = [] if rated_failure is not None else list(remarks_beyond_harm(trial, outages, warnings))
@@ -81,14 +79,16 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         remarks += _rebuild_notes(trial, requests[0], pause)
     brief = failure_answer(trial, forecast, harm, remarks, quiet_line)
     advice = tuple(dict.fromkeys(str(problem) for problem in warnings if problem.remedy))
+    if advice:
+        brief = replace(brief, details=(*brief.details, Detail("Warnings and advice", advice)))
     return FailurePreview(
         asked_ns=world.now_ns,
-        brief=replace(brief, details=(*brief.details, *_as_detail(advice))),
+        brief=brief,
         outages=outages,
         network_losses=network_losses,
         targets=targets,
         offline=aftermath.offline,
-        lost_nodes=lost_nodes,
+        lost_nodes=trial.lost_nodes,
         overloaded_nodes=tuple(node for node, state in aftermath.nodes.items() if state.is_overloaded),
         has_quorum=aftermath.has_quorum,
         harm=harm,
@@ -112,11 +112,6 @@ def _was_already_migrating(trial: FailureTrial, vm: VmId, node: NodeId) -> bool:
     """A VM that was migrating anyway isn't moved by the failure."""
     task_id = trial.before.vms[vm].task
     return task_id in trial.before.tasks and trial.before.tasks[task_id].target == node
-
-
-def _as_detail(advice: tuple[str, ...]) -> Iterator[Detail]:
-    if advice:
-        yield Detail("Warnings and advice", advice)
 
 
 def _rebuild_notes(trial: FailureTrial, failure: Request, pause: Callable[[], None]) -> list[Remark]:

@@ -13,7 +13,6 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.storage_pool import RETIRED_AFTER_SECONDS
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vm_settings import Clients, Load
-from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
@@ -62,27 +61,26 @@ STARVED = 0.98
 
 def run_trials(data: bytes, cases: tuple[WhatIfCase, ...]) -> tuple[WhatIfOutcome, ...]:
     """Return the results of several cases for a saved state. This runs in a separate process."""
-    world, verdicts = _restored(data)
+    world, verdicts = _load_world_once(data)
     return tuple(with_verdict(verdicts, run_trial(world, case)) for case in cases)
 
 
 def run_trial_from_state(data: bytes, on_progress: Callable[[float], None], *, case: WhatIfCase) -> WhatIfOutcome:
     """Return the result of one case for a saved state. `on_progress` raises if it is no longer wanted."""
-    world = saved_world.restore(data)
-    return with_verdict(FailureVerdicts(world.cluster), run_trial(world, case, lambda: on_progress(0.0)))
+    world, verdicts = load_world(data)
+    return with_verdict(verdicts, run_trial(world, case, lambda: on_progress(0.0)))
 
 
-@lru_cache(maxsize=1)
-def _restored(data: bytes) -> tuple[World, FailureVerdicts]:
+def load_world(data: bytes) -> tuple[World, FailureVerdicts]:
+    """Return a saved state, and what judges its failures."""
     world = saved_world.restore(data)
     return world, FailureVerdicts(world.cluster)
 
 
-def _no_pause() -> None:
-    """Continue without a pause."""
+_load_world_once = lru_cache(maxsize=1)(load_world)
 
 
-def run_trial(world: World, case: WhatIfCase, pause: Pause = _no_pause) -> WhatIfOutcome:
+def run_trial(world: World, case: WhatIfCase, pause: Pause = lambda: None) -> WhatIfOutcome:
     """Return the result of one case, without changing the simulation."""
     if case.kind is WhatIfKind.DRAIN:
         after = undisturbed_copy(world)
@@ -232,14 +230,11 @@ def _try_more_load(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcom
     delivered = world.guests.delivered
     fates = []
     for vm in world.cluster.vms.values():
-        if _is_starved(vm, float(wanted[vm.id]), float(delivered[vm.id])):
+        is_starved = wanted[vm.id] > 0.0 and float(delivered[vm.id]) < STARVED * float(wanted[vm.id])
+        if vm.is_running and is_starved:
             why = f"{vm.name} gets {delivered[vm.id] / wanted[vm.id]:.0%} of the processor time that it needs."
             fates.append(VmFate(vm.id, 0.0, vm.owner, why))
     return WhatIfOutcome(case, tuple(fates), LOAD_SECONDS)
-
-
-def _is_starved(vm: VirtualMachine, wanted: float, delivered: float) -> bool:
-    return vm.state is VmState.RUNNING and wanted > 0.0 and delivered < STARVED * wanted
 
 
 def _scaled(load: Load, factor: float) -> Load:
@@ -258,7 +253,7 @@ def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft |
     None: there is no such VM, or no node is up.
     """
     like = most_common_vm(cluster) if like is None else like
-    if like is None or like not in cluster.vms or not any(node.is_up for node in cluster.nodes.values()):
+    if like is None or like not in cluster.vms or not cluster.up_nodes:
         return None
     counter = RoomCounter(cluster)
     room = counter.room_for(like)

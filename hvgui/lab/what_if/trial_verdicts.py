@@ -55,8 +55,8 @@ def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOut
         return replace(outcome, verdict=verdict)
     # Replace the trial's processor overloads with those at the peak. Nodes that are low on memory stay overloaded.
     troubles = [trouble for trouble in outcome.troubles if trouble.aspect is not Aspect.PROCESSORS]
-    low_on_memory = {trouble.node for trouble in troubles if trouble.aspect is Aspect.MEMORY}
-    busy_now = {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.PROCESSORS}
+    low_on_memory = outcome.nodes_short_of(Aspect.MEMORY)
+    busy_now = outcome.nodes_short_of(Aspect.PROCESSORS)
     overloaded = set(outcome.overloaded) - (busy_now - low_on_memory)
     if load := verdict.reason(*OF_LOAD):
         troubles.insert(0, _load_statement(verdicts.cluster, load))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from functools import partial
 
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, OptionalSetting, RecordFact, ReportedFault
@@ -24,16 +25,27 @@ LOGGED_ERROR = "logged-error"
 
 _OF_TARGET = "planned VMs, group policies, drivers and microcode"
 """What else a target may refuse a VM for. It's one entry, because a long list isn't read."""
+_ALWAYS = {
+    RequestAction.LIVE_MIGRATE: [
+        JobBlindSpot(("firmware",), _OF_TARGET, "Microcode and processor mitigations aren't read."),
+    ],
+    RequestAction.LIVE_MIGRATE_TO: [
+        JobBlindSpot(("no-migration-listener",), "firewalls", "Only a try shows whether a firewall blocks it."),
+        JobBlindSpot(("target-refuses",), _OF_TARGET, "Only a try shows that."),
+    ],
+}
 _RESERVE_ERROR = 0.1
 """The share of its memory that a host may keep beyond the assumed reserve. An estimate."""
 
 _Object = tuple[VmId | None, str, str]
 """A VM, the name of a volume, or that of a node."""
 _Finder = Callable[[Cluster, Effect], Iterator[JobBlindSpot]]
+_unread_spot = partial(JobBlindSpot, is_unread=True)
 
 
 def blind_spots_of(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     """Yield the blind spots of an effect on an imported cluster."""
+    yield from _ALWAYS.get(effect.action, ())
     for finder in _FINDERS.get(effect.action, ()):
         yield from finder(cluster, effect)
     yield from logged_errors_of(cluster, effect)
@@ -113,34 +125,22 @@ def _unproven_vlans(cluster: Cluster, effect: Effect) -> set[int]:
     return vlans
 
 
-def _firewalls(_cluster: Cluster, _effect: Effect) -> Iterator[JobBlindSpot]:
-    yield JobBlindSpot(("no-migration-listener",), "firewalls", "Only a try shows whether a firewall blocks it.")
-
-
 def _workgroup(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     if cluster.profile.functional_level >= LIVE_WORKGROUPS_FROM:
         return
     for node in _nodes(cluster, effect):
         if not source_of(cluster, RecordFact.WORKGROUP, node).is_known:
             why = f"The inventory doesn't say whether {node.name} is in a workgroup."
-            yield JobBlindSpot(("workgroup",), "whether the nodes are in a domain", why, is_unread=True)
+            yield _unread_spot(("workgroup",), "whether the nodes are in a domain", why)
 
 
 # Nodes
 
 
-def _microcode(_cluster: Cluster, _effect: Effect) -> Iterator[JobBlindSpot]:
-    yield JobBlindSpot(("firmware",), _OF_TARGET, "Microcode and processor mitigations aren't read.")
-
-
-def _other_refusals(_cluster: Cluster, _effect: Effect) -> Iterator[JobBlindSpot]:
-    yield JobBlindSpot(("target-refuses",), _OF_TARGET, "Only a try shows that.")
-
-
 def _azure_local_version(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     if any(node.installation.system.startswith("Azure") for node in _nodes(cluster, effect)):
         why = "Its version isn't read. On 24H2 before 12.2605, VMs that a local account made can fail."
-        yield JobBlindSpot(("azure-local-faults",), "the version of Azure Local", why, is_unread=True)
+        yield _unread_spot(("azure-local-faults",), "the version of Azure Local", why)
 
 
 def _narrow_fit(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
@@ -150,20 +150,20 @@ def _narrow_fit(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
         is_narrow = needed_bytes > 0 and 0 <= left_bytes < _RESERVE_ERROR * node.memory_bytes
         if is_narrow and source_of(cluster, Input.HOST_RESERVE, node).is_guess:
             why = f"It only just fits, and the memory that {node.name} keeps for itself wasn't measured."
-            yield JobBlindSpot(("memory",), f"the host reserve of {node.name}", why, is_unread=True)
+            yield _unread_spot(("memory",), f"the host reserve of {node.name}", why)
 
 
 def _numa(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
     for node in _nodes(cluster, effect):
         if not source_of(cluster, RecordFact.NUMA_SPANNING, node).is_known:
             why = f"The inventory doesn't say whether {node.name} allows NUMA spanning."
-            yield JobBlindSpot(("numa",), "NUMA spanning", why, is_unread=True)
+            yield _unread_spot(("numa",), "NUMA spanning", why)
         elif node.numa_spanning is False and len(node.numa_nodes) != 1:
             unknown = "the free memory of each NUMA node isn't known"
             if not source_of(cluster, RecordFact.NUMA_SIZES, node).is_known:
                 unknown = "its NUMA nodes weren't read"
             why = f"NUMA spanning is off on {node.name}, and {unknown}."
-            yield JobBlindSpot(("numa",), "the free memory of NUMA nodes", why, is_unread=True)
+            yield _unread_spot(("numa",), "the free memory of NUMA nodes", why)
 
 
 # Guests
@@ -176,7 +176,7 @@ def _configuration_version(cluster: Cluster, effect: Effect) -> Iterator[JobBlin
     for vm in effect.vms:
         if vm.owner in with_other_release and not source_of(cluster, OptionalSetting.VERSION, vm).is_known:
             why = f"The configuration version of {vm.name} is taken to be that of the cluster."
-            yield JobBlindSpot(("vm-version",), "configuration versions", why, is_unread=True)
+            yield _unread_spot(("vm-version",), "configuration versions", why)
             return
 
 
@@ -185,7 +185,7 @@ def _version_of_stopped_vm(cluster: Cluster, effect: Effect) -> Iterator[JobBlin
     stopped = (vm for vm in effect.vms if not vm.state.holds_memory and vm.id in cluster.vms)
     if not all(source_of(cluster, OptionalSetting.VERSION, vm).is_known for vm in stopped):
         why = "The configuration version wasn't read."
-        yield JobBlindSpot(("vm-version",), "configuration versions", why, is_unread=True)
+        yield _unread_spot(("vm-version",), "configuration versions", why)
 
 
 def _version_of_saved_vm(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
@@ -193,7 +193,7 @@ def _version_of_saved_vm(cluster: Cluster, effect: Effect) -> Iterator[JobBlindS
         may_be_old = 0 < release_of(cluster, vm.owner).oldest_vm_version < RESUMING_VERSION
         if may_be_old and not source_of(cluster, OptionalSetting.VERSION, vm).is_known:
             why = f"The configuration version of {vm.name} wasn't read. Below 8.0, it may not resume."
-            yield JobBlindSpot((MAY_NOT_RESUME,), "configuration versions", why, is_unread=True)
+            yield _unread_spot((MAY_NOT_RESUME,), "configuration versions", why)
             return
 
 
@@ -201,7 +201,7 @@ def _processor_reserve(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpo
     for vm in effect.vms:
         if not source_of(cluster, OptionalSetting.RESOURCE_CONTROL, vm).is_known:
             why = f"The processor reserve of {vm.name} wasn't read."
-            yield JobBlindSpot(("reserves",), "processor reserves", why, is_unread=True)
+            yield _unread_spot(("reserves",), "processor reserves", why)
             return
 
 
@@ -210,7 +210,7 @@ def _guest_system(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
         has_dynamic_mac = not all(adapter.static_mac for adapter in vm.adapters)
         if has_dynamic_mac and not source_of(cluster, RecordFact.GUEST_SYSTEM, vm).is_known:
             why = f"The operating system of {vm.name} wasn't read."
-            yield JobBlindSpot(("dynamic-mac",), "the operating systems of guests", why, is_unread=True)
+            yield _unread_spot(("dynamic-mac",), "the operating systems of guests", why)
             return
 
 
@@ -228,7 +228,7 @@ _FINDERS: dict[RequestAction, tuple[_Finder, ...]] = {
         _processor_reserve,
         _guest_system,
     ),
-    RequestAction.LIVE_MIGRATE: (_microcode, _workgroup),
-    RequestAction.LIVE_MIGRATE_TO: (_firewalls, _other_refusals, _azure_local_version),
+    RequestAction.LIVE_MIGRATE: (_workgroup,),
+    RequestAction.LIVE_MIGRATE_TO: (_azure_local_version,),
     RequestAction.WRITE: (_share_rights,),
 }

@@ -20,9 +20,12 @@ from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
 
 def weak_drive_findings(cluster: Cluster, _effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on drives with a warning. The pool needs them most while any node is out."""
-    for drive in cluster.pool.weak_drives:
-        if drive.node in cluster.nodes:
-            yield weak_drive(cluster, drive)
+    return (weak_drive(cluster, drive) for drive in weak_drives(cluster))
+
+
+def weak_drives(cluster: Cluster) -> list[Drive]:
+    """Return the drives with a warning whose node is still there."""
+    return [drive for drive in cluster.pool.weak_drives if drive.node in cluster.nodes]
 
 
 def weak_drive(cluster: Cluster, drive: Drive, repair_seconds: float | None = None) -> HealthFinding:

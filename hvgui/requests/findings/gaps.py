@@ -21,7 +21,7 @@ from hvgui.requests.findings.parts import (
     WARNING,
     key_of,
     of_cluster,
-    of_node,
+    of_nodes,
     of_vms,
     of_volume,
 )
@@ -81,16 +81,18 @@ def _gap_for_vms(cluster: Cluster, gap: FactGap, effect: Effect) -> FactGap | No
 def gap_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
     """Return the finding on a gap, which names the fact and says how to read or enter it."""
     objects = (
-        *(of_node(cluster.nodes[node]) for node in gap.nodes),
+        *of_nodes(cluster, gap.nodes),
         *of_vms(cluster, () if gap.nodes else gap.vms),
         *(of_volume(cluster.volumes[volume]) for volume in gap.volumes),
     )
     more = [f"File > Readings lists {gap.more_notes:,} more."] if gap.more_notes else []
-    clause = gap_clause(cluster, gap)
+    title = gap_clause(cluster, gap)
+    if gap.topic is not Topic.NODE or not gap.nodes:  # The clause on a node begins with its name.
+        title = capitalized(title)
     return HealthFinding(
         key_of("not-read", _KEYS.get(gap.topic, gap.topic.value)),
         {Topic.NODE: CRITICAL, Topic.DETAILS: INFO}.get(gap.topic, WARNING),
-        _title(gap, clause),
+        title,
         _consequence(cluster, gap),
         objects or (of_cluster(cluster),),
         HealthFix(gap_remedy(cluster, gap)),
@@ -99,13 +101,6 @@ def gap_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
         is_gap=True,
         questions=questions_needing(cluster, gap.topic),
     )
-
-
-def _title(gap: FactGap, clause: str) -> str:
-    # The clause on a node begins with its name.
-    if gap.topic is Topic.NODE and gap.nodes:
-        return clause
-    return capitalized(clause)
 
 
 def _consequence(cluster: Cluster, gap: FactGap) -> str:

@@ -45,12 +45,15 @@ _GENERAL_FINDERS: dict[Finder, tuple[str, ...]] = {
     share_findings: ("share-on-node", "share-inside"),
 }
 """Each finder with the kinds of its findings. It's only asked about the actions that those endanger."""
+SHARED_FINDERS: dict[Callable[..., Iterator[HealthFinding]], tuple[str, ...]] = {
+    system_drive_findings: ("validate:system.system-drive",),
+}
+"""Health calls these too, without an effect. They then look at the whole cluster."""
 _INVENTORY_FINDERS: dict[Finder, tuple[str, ...]] = {
     file_findings: ("chain-broken", "checkpoint-failed", "leftover-files", "missing-iso", "local-checkpoint-folder"),
     fault_findings: tuple(state.finding_kind for state in BadState),
     gap_findings: ("pass-through", "not-read:unmatched tpms", "not-read:live migration"),
     lacking_certificate_findings: ("replica-certificate-missing",),
-    system_drive_findings: ("validate:system.system-drive",),
     failed_drain_findings: ("drain-failed",),
 }
 _MAX_OF_A_KIND = 2
@@ -69,9 +72,9 @@ def _by_action(
     return by_action
 
 
-_FINDERS_OF_OWN_LABS = _by_action(_GENERAL_FINDERS)
-_FINDERS_OF_REAL_CLUSTERS = _by_action(_INVENTORY_FINDERS | _GENERAL_FINDERS)
-_FINDERS_OF_HOSTS = _by_action(_INVENTORY_FINDERS | _GENERAL_FINDERS, is_standalone=True)
+_FINDERS_OF_OWN_LABS = _by_action(SHARED_FINDERS | _GENERAL_FINDERS)
+_FINDERS_OF_REAL_CLUSTERS = _by_action(_INVENTORY_FINDERS | SHARED_FINDERS | _GENERAL_FINDERS)
+_FINDERS_OF_HOSTS = _by_action(_INVENTORY_FINDERS | SHARED_FINDERS | _GENERAL_FINDERS, is_standalone=True)
 
 
 class FindingWarning(NamedTuple):
@@ -91,9 +94,8 @@ def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Pro
     if blockers(problems):
         return without_unfounded(cluster, request, unless_guessed(cluster, problems, request.check))
     effects = tuple(request.effects(cluster))
-    if findings := endangering(cluster, effects):
+    if warnings := warnings_on(cluster, effects):
         codes = {problem.code for problem in problems}
-        warnings = [warning.problem for warning in warnings_of(findings)]
         new_warnings = [warning for warning in warnings if codes.isdisjoint(CHECK_OF_KIND[warning.cause].told_as)]
         problems = tuple(dict.fromkeys((*new_warnings, *problems)))
     return (*problems, *unknown_warnings(cluster, effects, needs_of_request(cluster, request), problems))
@@ -121,6 +123,11 @@ def endangering(cluster: Cluster, effects: Iterable[Effect]) -> list[HealthFindi
                 if effect.action in finding.endangers:
                     findings.setdefault((finding.key, finding.title), finding)
     return sorted(findings.values(), key=lambda finding: finding.severity.place)
+
+
+def warnings_on(cluster: Cluster, effects: Iterable[Effect]) -> list[Problem]:
+    """Return the warnings of the findings that endanger these effects."""
+    return [warning.problem for warning in warnings_of(endangering(cluster, effects))]
 
 
 def warnings_of(findings: Iterable[HealthFinding]) -> list[FindingWarning]:

@@ -11,7 +11,7 @@ from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.knowledge.fault_doubts import with_other_system_drive
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.findings.faults import findings_on
-from hvgui.requests.findings.parts import WARNING, key_of, of_node
+from hvgui.requests.findings.parts import WARNING, key_of, of_nodes
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
@@ -22,7 +22,7 @@ def system_drive_findings(cluster: Cluster, effect: Effect | None = None) -> Ite
     unusual = with_other_system_drive(cluster)
     if unusual.isdisjoint(effect.nodes if effect else cluster.nodes):
         return
-    objects = tuple(of_node(cluster.nodes[node]) for node in sorted(unusual))
+    objects = of_nodes(cluster, sorted(unusual))
     names = list_names([node.name for node in objects])
     yield HealthFinding(
         key_of("validate", "system.system-drive use the same"),

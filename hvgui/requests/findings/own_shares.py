@@ -17,17 +17,13 @@ from hvgui.requests.health.report import HealthFinding, HealthFix
 _MAX_DETAILS = 20
 
 
-def own_share_findings(cluster: Cluster) -> list[HealthFinding]:
-    """Return the findings of each server."""
-    return [*_disk_findings(cluster, cluster.nodes), *_other_file_findings(cluster, files_on_inner_shares(cluster))]
-
-
-def share_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
-    """Yield the findings on the shares that an effect's nodes serve."""
-    yield from _disk_findings(cluster, effect.nodes)
+def share_findings(cluster: Cluster, effect: Effect | None = None) -> Iterator[HealthFinding]:
+    """Yield the findings on the shares that an effect's nodes serve, or else on those of each server."""
+    yield from _disk_findings(cluster, effect.nodes if effect else cluster.nodes)
     paths = files_on_inner_shares(cluster)
-    served = {vm: path for vm, path in paths.items() if node_with_share(cluster, path) in effect.nodes}
-    yield from _other_file_findings(cluster, served)
+    if effect:
+        paths = {vm: path for vm, path in paths.items() if node_with_share(cluster, path) in effect.nodes}
+    yield from _other_file_findings(cluster, paths)
 
 
 def _disk_findings(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[HealthFinding]:

@@ -13,8 +13,8 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity, Urgency
-from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.names import count_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import count_of, plural
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
@@ -60,6 +60,16 @@ def of_vms(cluster: Cluster, vms: Iterable[VmId]) -> tuple[HealthObject, ...]:
     return tuple(of_vm(cluster.vms[vm]) for vm in dict.fromkeys(vms))
 
 
+def of_nodes(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[HealthObject, ...]:
+    """Return nodes as objects of a finding."""
+    return tuple(of_node(cluster.nodes[node]) for node in nodes)
+
+
+def vms_of(findings: Iterable[HealthFinding]) -> set[VmId]:
+    """Return the VMs among the objects of some findings."""
+    return {vm for finding in findings for vm in finding.vms}
+
+
 def of_volume(volume: Volume) -> HealthObject:
     """Return a volume as an object of a finding."""
     return HealthObject("volume", volume.name, volume.id)
@@ -91,6 +101,21 @@ def as_finding(
     )
 
 
+def on_vm(
+    kind: str,
+    vm: VirtualMachine,
+    severity: HealthSeverity,
+    title: str,
+    consequence: str,
+    fix: HealthFix | str,
+    urgency: Urgency = Urgency.ON_FAILURE,
+) -> HealthFinding:
+    """Return a finding on one VM. `fix` can be mere advice."""
+    if isinstance(fix, str):
+        fix = HealthFix(fix)
+    return HealthFinding(key_of(kind, vm.name), severity, title, consequence, (of_vm(vm),), fix, urgency, 1)
+
+
 def offered(cluster: Cluster, label: str, advice: str, requests: Sequence[Request], question: str = "") -> HealthFix:
     """Return a fix with its button, or only the advice and the reason if a request would be refused or lose data."""
     for request in requests:
@@ -116,10 +141,13 @@ def _data_loss_warnings(cluster: Cluster, request: Request) -> tuple[Problem, ..
     return tuple(problem for problem in request.check(cluster) if problem.code == "damaged-chain")
 
 
-def one_if_many(findings: Sequence[HealthFinding], title: str, consequence: str, advice: str) -> list[HealthFinding]:
+def one_if_many(
+    found: Iterable[HealthFinding | None], title: str, consequence: str, advice: str
+) -> list[HealthFinding]:
     """Return findings of one kind, each on a VM, as one if they would crowd the list. `title` has `{vms}`."""
+    findings = list(filter(None, found))
     if len(findings) <= _MAX_ALIKE:
-        return list(findings)
+        return findings
     worst_first = sorted(findings, key=lambda finding: finding.severity.place)
     worst = worst_first[0]
     details = [f"{finding.title}." for finding in worst_first[:_MAX_DETAILS]]
@@ -146,6 +174,13 @@ def some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:
     if important := [cluster.vms[vm].name for vm in vms if cluster.vms[vm].priority is Priority.HIGH]:
         return f"{min(important)} and {count_of(len(vms) - 1, 'more VM')}"
     return count_of(len(vms), "VM")
+
+
+def stay_offline_sentence(cluster: Cluster, offline: Sequence[VmId]) -> str:
+    """Return which of these VMs stay offline if the node of the first one fails."""
+    owner = cluster.vms[offline[0]].owner
+    vms = [vm for vm in offline if cluster.vms[vm].owner == owner]
+    return f"{some_vms(cluster, vms)} {plural(len(vms), 'stays', 'stay')} offline if {cluster.nodes[owner].name} fails."
 
 
 def about(seconds: float) -> str:

@@ -33,8 +33,7 @@ def certificate_findings(cluster: Cluster, vms: Iterable[VirtualMachine]) -> Ite
 
 def lacking_certificate_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on the certificates that an effect's VMs need and its nodes lack."""
-    if stopping := [vm for vm in effect.vms if _stops_on(cluster, vm, effect)]:
-        yield from certificate_findings(cluster, stopping)
+    return certificate_findings(cluster, (vm for vm in effect.vms if _stops_on(cluster, vm, effect)))
 
 
 def _stops_on(cluster: Cluster, vm: VirtualMachine, effect: Effect) -> bool:

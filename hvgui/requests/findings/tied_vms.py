@@ -15,11 +15,22 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vm_settings import HostDevice
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.rules.network.switches import vms_on_switch
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, some_vms
+from hvgui.requests.findings.parts import (
+    CRITICAL,
+    INFO,
+    WARNING,
+    key_of,
+    of_node,
+    of_vm,
+    on_vm,
+    some_vms,
+    stay_offline_sentence,
+)
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
@@ -84,10 +95,12 @@ def _tied_vm_finding(
     else:
         severity = WARNING
         consequence = f"It can't leave {node.name} in a patch night."
-    objects = (of_vm(vm), of_node(node))
-    return HealthFinding(
-        key_of(kind, vm.name), severity, title, consequence, objects, HealthFix(advice), Urgency.ON_FAILURE, 1
-    )
+    return replace(on_vm(kind, vm, severity, title, consequence, advice), objects=(of_vm(vm), of_node(node)))
+
+
+def clustered_vms_on(cluster: Cluster, switch: VirtualSwitch) -> list[VmId]:
+    """Return the clustered VMs that use a switch."""
+    return [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
 
 
 def missing_switch(
@@ -95,11 +108,8 @@ def missing_switch(
 ) -> HealthFinding:
     """Return the finding on nodes without a switch. `offline`: those of the VMs using it that it keeps offline."""
     if offline:
-        owner = cluster.vms[offline[0]].owner
-        on_owner = [vm for vm in offline if cluster.vms[vm].owner == owner]
-        stay = plural(len(on_owner), "stays", "stay")
         severity = CRITICAL
-        consequence = f"{some_vms(cluster, on_owner)} {stay} offline if {cluster.nodes[owner].name} fails."
+        consequence = stay_offline_sentence(cluster, offline)
     elif using:
         severity = WARNING
         consequence = f"{some_vms(cluster, using)} can't run there."

@@ -189,14 +189,14 @@ def unknown_reasons(cluster: Cluster, request: Request) -> list[tuple[frozenset[
     missing.sort(key=lambda fact: not is_deciding(fact.gap))
     # For files on a share, the rights are the open question, and not a SAN that nobody asked about.
     last = [fact for fact in missing if fact.gap.topic in _OF_SANS and not is_deciding(fact.gap)]
-    reasons = [(fact.codes, _sentence(cluster, fact.gap)) for fact in missing if fact not in last]
+    reasons = [_reason(cluster, fact) for fact in missing if fact not in last]
     spots = (*request.blind_spots(cluster), *_spots_of(cluster, effects, own_needs))
     reasons += ((frozenset(spot.codes), spot.why) for spot in spots)
-    return reasons + [(fact.codes, _sentence(cluster, fact.gap)) for fact in last]
+    return reasons + [_reason(cluster, fact) for fact in last]
 
 
-def _sentence(cluster: Cluster, gap: FactGap) -> str:
-    clause = gap_clause(cluster, gap)
-    if gap.topic is Topic.NODE:
-        return f"{clause}."  # It begins with a name.
-    return f"{capitalized(clause)}."
+def _reason(cluster: Cluster, fact: MissingFact) -> tuple[frozenset[str], str]:
+    clause = gap_clause(cluster, fact.gap)
+    if fact.gap.topic is not Topic.NODE:  # That one begins with a name.
+        clause = capitalized(clause)
+    return fact.codes, f"{clause}."

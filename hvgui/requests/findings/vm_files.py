@@ -11,7 +11,7 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.snapshots import checkpoints_below
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.severity import HealthSeverity, Urgency
+from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vms.protection import (
@@ -30,8 +30,8 @@ from hvgui.requests.findings.parts import (
     INFO,
     WARNING,
     key_of,
-    of_vm,
     of_vms,
+    on_vm,
     some_vms,
 )
 from hvgui.requests.health.report import HealthFinding, HealthFix
@@ -40,16 +40,6 @@ _MERGE_BY_HAND = "Back it up, shut it down, and merge each file into its parent 
 
 
 _COPY_FIRST = "Don't merge, move or restart it. Back it up from inside the guest"
-
-
-def on_vm(
-    kind: str, vm: VirtualMachine, severity: HealthSeverity, title: str, consequence: str, advice: str
-) -> HealthFinding:
-    """Return a finding on one VM."""
-    urgency = Urgency.SOON if severity is CRITICAL else Urgency.ON_FAILURE
-    return HealthFinding(
-        key_of(kind, vm.name), severity, title, consequence, (of_vm(vm),), HealthFix(advice), urgency, 1
-    )
 
 
 def damaged_chain(vm: VirtualMachine) -> HealthFinding | None:
@@ -62,6 +52,7 @@ def damaged_chain(vm: VirtualMachine) -> HealthFinding | None:
             f"A checkpoint of {vm.name} failed halfway {age_text(age_seconds)} ago",
             "Its next migration or restart can fall back to the base disk, without the newer data.",
             f"{_COPY_FIRST}, and have the chain of its files checked.",
+            Urgency.SOON,
         )
     for disk, chain in disk_chains(vm):
         if chain.missing_path:
@@ -73,6 +64,7 @@ def damaged_chain(vm: VirtualMachine) -> HealthFinding | None:
                 f"A parent disk of {vm.name} can't be opened",
                 f"{disk.name} needs {chain.missing_path}. The VM won't start again, and backups fail.",
                 f"{first}, restore the parent, and reconnect it with Set-VHD -ParentPath.",
+                Urgency.SOON,
             )
     return None
 
@@ -98,8 +90,7 @@ def leftover_files(cluster: Cluster, vm: VirtualMachine) -> HealthFinding | None
         title = f"{vm.name} runs on checkpoint files that Hyper-V doesn't list"
         finding = on_vm("leftover-files", vm, WARNING, title, consequence, _MERGE_BY_HAND)
         return replace(finding, endangers_instead=(RequestAction.CHECKPOINT, RequestAction.REWRITE))
-    has_checkpoint_file = vm.has_checkpoint_file
-    if has_checkpoint_file and not source_of(cluster, RecordFact.CHECKPOINT_LIST, vm).is_known:
+    if vm.has_checkpoint_file and not source_of(cluster, RecordFact.CHECKPOINT_LIST, vm).is_known:
         consequence = "Its checkpoints weren't read, so the file may be old, or left by a backup."
         advice = "Look at its checkpoints with Get-VMSnapshot."
         finding = on_vm("leftover-files", vm, INFO, f"{vm.name} runs on a checkpoint file", consequence, advice)

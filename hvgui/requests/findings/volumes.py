@@ -35,8 +35,7 @@ from hvgui.requests.health.report import HealthFinding, HealthFix
 def volume_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on the space of an effect's volumes and drives."""
     for volume in effect.volumes:
-        finding = full_volume(cluster, cluster.volumes[volume])
-        if finding is not None:
+        if finding := full_volume(cluster, cluster.volumes[volume]):
             yield finding
     drives = (drive_at(cluster, node, path) for node in effect.nodes for path in effect.local_paths)
     for drive in dict.fromkeys(drives):
@@ -64,7 +63,7 @@ def full_drive(cluster: Cluster, drive: NodeDrive) -> HealthFinding | None:
     vms = [cluster.vms[vm] for vm in place.vms_in(cluster)]
     if not vms:
         return None
-    growing = [vm.id for vm in vms if vm.state.holds_memory and _grows_in(cluster, vm, place)]
+    growing = _growing_in(cluster, vms, place)
     stopped = _stopped_for_space(cluster, vms)
     return HealthFinding(
         key_of("volume-full", name),
@@ -93,7 +92,7 @@ def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     if not size_origin.source.is_known and size_origin != SIZED_FOR_TABLE:
         return None  # Its share in use rests on a size that nobody has read.
     vms = list(cluster.vms_stored_on(volume.id))
-    growing = [vm.id for vm in vms if vm.state.holds_memory and _grows_in(cluster, vm, StoragePlace(volume.id))]
+    growing = _growing_in(cluster, vms, StoragePlace(volume.id))
     stopped = _stopped_for_space(cluster, vms)
     title = f"{volume.name} is {100 * used_share:.0f} % full"
     if growth is not None and growth.rise is not None:
@@ -162,9 +161,13 @@ def more_space_fix(volume: Volume) -> HealthFix:
     return HealthFix(f"Extend {volume.name}, or delete files that you no longer need.")
 
 
-def _grows_in(cluster: Cluster, vm: VirtualMachine, place: StoragePlace) -> bool:
-    not_full = (disk for disk in vm.disks if place.holds(cluster, disk) and disk.file_bytes < disk.size_bytes)
-    return any(disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) for disk in not_full)
+def _growing_in(cluster: Cluster, vms: Sequence[VirtualMachine], place: StoragePlace) -> list[VmId]:
+    growing = []
+    for vm in vms:
+        not_full = (disk for disk in vm.disks if place.holds(cluster, disk) and disk.file_bytes < disk.size_bytes)
+        if vm.state.holds_memory and any(disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) for disk in not_full):
+            growing.append(vm.id)
+    return growing
 
 
 def gain_text(rise: UseRise) -> str:

@@ -20,6 +20,7 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.catalogue import check_of
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.requests.core.request import Request
 
@@ -88,6 +89,11 @@ class HealthFinding(msgspec.Struct, frozen=True):
             return self.endangers_instead
         check = check_of(self.key)
         return check.endangers if check else ()
+
+    @property
+    def vms(self) -> set[VmId]:
+        """Return the VMs among its objects."""
+        return {VmId(thing.id) for thing in self.objects if thing.kind == "vm"}
 
     @property
     def sentence(self) -> str:

@@ -40,13 +40,13 @@ def single_node(cluster: Cluster) -> HealthFinding:
     )
 
 
-def no_witness(cluster: Cluster, stopping: Sequence[Node], *, are_nodes_absent: bool) -> HealthFinding | None:
+def no_witness(cluster: Cluster, stopping: Sequence[Node]) -> HealthFinding | None:
     """Return the finding on a cluster that should have a witness. `stopping`: the nodes whose failure stops it."""
     if not _lacks_witness(cluster):
         return None
     count = len(members(cluster))
     up = cluster.up_nodes
-    is_pool_lost = not are_nodes_absent and count == 2 and any(offline_then(cluster, (node.id,)) for node in up)
+    is_pool_lost = not cluster.absent_nodes and count == 2 and any(offline_then(cluster, (node.id,)) for node in up)
     is_assumed = cluster.quorum.model is None and model_of(cluster).has_witness
     if stopping:
         consequence = cluster_stops_text(cluster, stopping)

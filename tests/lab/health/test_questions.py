@@ -116,7 +116,7 @@ def test_simulated_failover_has_no_network_behind_a_private_switch() -> None:
 
 
 def test_running_storage_job_is_in_health_and_in_the_plan() -> None:
-    ((kind, words, change),) = OF_POOL
+    kind, words, change = next(row for row in OF_POOL if row[0] == "storage-job")
     inventory = spoiled(has_pool=True)
     change(inventory)
     cluster = imported(inventory)

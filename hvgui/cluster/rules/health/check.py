@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable, Sequence
+from functools import partial
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
@@ -160,3 +161,7 @@ class HealthCheck(NamedTuple):
     def kinds(self) -> list[str]:
         """Return how the keys of its findings begin."""
         return [kind if isinstance(kind, str) else kind.state.finding_kind for kind in self.finds]
+
+
+cluster_check = partial(HealthCheck, needs_cluster=True)
+"""Returns a check for a condition that only a failover cluster can have."""

@@ -17,6 +17,7 @@ from hvgui.cluster.rules.health.check import (
     FaultRule,
     HealthCheck,
     HostTexts,
+    cluster_check,
     has_an_adapter,
     has_its_node,
     has_its_role,
@@ -54,7 +55,7 @@ def _crosses_firmware(cluster: Cluster, fault: ReportedFault, effect: Effect) ->
 
 
 CHECKS = (
-    HealthCheck(
+    cluster_check(
         "Missing virtual switch",
         ("missing-switch",),
         (Topic.SWITCHES,),
@@ -63,7 +64,6 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         listed_as="virtual switches",
         is_of_nodes=True,
-        needs_cluster=True,
     ),
     HealthCheck(
         "A VM's switch is on no node",
@@ -91,7 +91,7 @@ CHECKS = (
         told_as=("no-switch",),
         doubt="no node has a virtual switch that is set for {names}",
     ),
-    HealthCheck(
+    cluster_check(
         "A switch is external only on some nodes",
         (
             FaultRule(
@@ -111,7 +111,6 @@ CHECKS = (
         endangers=START_OR_ARRIVE,
         doubt="a virtual switch isn't external on {names}",
         remark="If VMs use it",
-        needs_cluster=True,
     ),
     HealthCheck(
         "A VM's adapter isn't connected",
@@ -128,7 +127,7 @@ CHECKS = (
         (Topic.VM_ADAPTERS,),
         validate=None,
     ),
-    HealthCheck(
+    cluster_check(
         "Different processors",
         ("processors",),
         (Topic.PROCESSOR_MODELS,),
@@ -137,27 +136,24 @@ CHECKS = (
         endangers=(RequestAction.LIVE_MIGRATE,),
         listed_as="processors",
         is_of_nodes=True,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Protected adapter on an internal or private switch",
         ("protected-inner-switch",),
         (Topic.SWITCHES, Topic.VM_ADAPTERS),
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "No network for live migration, or a slow one beside a faster one",
         ("no-migration-network", "slow-migration-network"),
         (Topic.MIGRATION_SETTINGS, Topic.LINK_SPEEDS),
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Live migration is turned off",
         ("not-read:live migration",),
         (Topic.LIVE_MIGRATION, Topic.MIGRATION_ENABLED),
@@ -165,9 +161,8 @@ CHECKS = (
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
         code="migration-off",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Different performance options for live migration",
         (
             FaultRule(
@@ -181,7 +176,6 @@ CHECKS = (
         ),
         (Topic.MIGRATION_SETTINGS,),
         validate=None,
-        needs_cluster=True,
     ),
     HealthCheck(
         "A cluster network is down or partitioned",
@@ -191,7 +185,7 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_TO,),
     ),
-    HealthCheck(
+    cluster_check(
         "Recent failed migrations",
         (
             FaultRule(
@@ -210,9 +204,8 @@ CHECKS = (
         endangers=(RequestAction.LIVE_MIGRATE,),
         code="real-fault",
         remark="In the last week, unless the VM has moved since",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "The last drain has failed",
         (
             FaultRule(
@@ -229,9 +222,8 @@ CHECKS = (
         changes=DRAINS,
         endangers=(RequestAction.DRAIN,),
         code="real-fault",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A role is locked from moving",
         (
             FaultRule(
@@ -250,7 +242,6 @@ CHECKS = (
         code="not-known",
         doubt="the role of {names} is locked from moving",
         remark="Balancing doesn't move the VM",
-        needs_cluster=True,
     ),
     HealthCheck(
         "VM stuck in an operation",
@@ -276,7 +267,7 @@ CHECKS = (
         reads=Topic.VM_OPERATIONS,
         remark="Only mentioned, because one reading can't tell how long it has lasted",
     ),
-    HealthCheck(
+    cluster_check(
         "Different firmware",
         (
             FaultRule(
@@ -297,9 +288,8 @@ CHECKS = (
         is_of_nodes=True,
         reads=Topic.FIRMWARE,
         remark="Microcode and processor mitigations aren't compared",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A node doesn't listen for live migrations",
         (
             FaultRule(
@@ -318,7 +308,6 @@ CHECKS = (
         listed_as="migration ports",
         reads=Topic.MIGRATION_PORTS,
         remark="If other nodes do. Firewalls aren't tested.",
-        needs_cluster=True,
     ),
     HealthCheck(
         "A virtual switch has lost links",
@@ -345,7 +334,7 @@ CHECKS = (
         reads=Topic.ADAPTER_STATES,
         remark="Answers change once it has none left. LBFO teams and RDMA aren't checked.",
     ),
-    HealthCheck(
+    cluster_check(
         "Packet sizes differ",
         (
             FaultRule(
@@ -359,24 +348,21 @@ CHECKS = (
         ),
         (Topic.ADAPTER_STATES,),
         validate="network.communication",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A drain would save or stop some VMs instead of live migrating them",
         ("saved-by-drains", "stopped-by-drains"),
         (Topic.MOVE_TYPES, Topic.PRIORITIES),
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.DRAIN,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A patch night stops, overloads a node or interrupts VMs",
         ("patch-night",),
         (Topic.MIGRATION_SETTINGS,),
         validate=None,
         changes=DRAINS,
-        needs_cluster=True,
     ),
     HealthCheck(
         "Duplicate MAC address",
@@ -395,7 +381,7 @@ CHECKS = (
         validate="cluster.vm-networks",
         endangers=(RequestAction.START,),
     ),
-    HealthCheck(
+    cluster_check(
         "Nodes share a range of MAC addresses",
         (
             FaultRule(
@@ -410,6 +396,5 @@ CHECKS = (
         validate="cluster.vm-networks",
         listed_as="MAC address ranges",
         reads=Topic.MAC_RANGES,
-        needs_cluster=True,
     ),
 )

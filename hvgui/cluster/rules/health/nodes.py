@@ -17,6 +17,7 @@ from hvgui.cluster.rules.health.check import (
     FaultRule,
     HealthCheck,
     HostTexts,
+    cluster_check,
     has_its_role,
     is_on_its_node,
     logged_lines,
@@ -63,14 +64,13 @@ def _title_of_lost_nodes(faults: Sequence[ReportedFault]) -> str:
 
 
 CHECKS = (
-    HealthCheck(
+    cluster_check(
         "No room for a node's VMs",
         ("no-reserve", "vm-too-large", "overload", "n-1-unknown"),
         (Topic.NODE_MEMORY, Topic.VM_MEMORY, Topic.LOADS),
         validate="cluster.spare-memory",
         changes=MOVES,
         remark="Also if other VMs would be stopped or a node overloaded",
-        needs_cluster=True,
     ),
     HealthCheck(
         "Overloaded node",
@@ -86,14 +86,13 @@ CHECKS = (
         validate=None,
         changes=(Question.SPACE,),
     ),
-    HealthCheck(
+    cluster_check(
         "A site, rack or chassis can't fail",
         ("sites",),
         (Topic.FAULT_DOMAINS,),
         validate="cluster.spare-memory",
         changes=(Question.SITE,),
         remark="Not if all nodes are in it",
-        needs_cluster=True,
     ),
     HealthCheck(
         "Node down, paused, isolated or quarantined",
@@ -103,7 +102,7 @@ CHECKS = (
         changes=(*MOVES, Question.QUORUM),
         endangers=(RequestAction.MOVE_TO,),
     ),
-    HealthCheck(
+    cluster_check(
         "The cluster avoids a node",
         (
             FaultRule(
@@ -120,9 +119,8 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_TO,),
         doubt="the cluster avoids placing roles on {names}",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "The cluster's computer account can't sign in",
         (
             FaultRule(
@@ -144,9 +142,8 @@ CHECKS = (
         listed_as="the cluster's names",
         reads=Topic.CLUSTER_CONDITION,
         remark="Also after event 1228 in the last day. Active Directory itself isn't queried.",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A name can't register in DNS",
         (
             FaultRule(
@@ -160,9 +157,8 @@ CHECKS = (
         ),
         (Topic.CLUSTER_CONDITION,),
         validate="system.active-directory",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Failed core resources",
         (
             FaultRule(
@@ -177,9 +173,8 @@ CHECKS = (
         ),
         (Topic.ROLES,),
         validate="cluster.resource-status",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A role or its resource isn't online",
         (
             FaultRule(
@@ -197,7 +192,6 @@ CHECKS = (
         changes=MOVES,
         endangers=START_OR_LEAVE,
         doubt="the role of {names} isn't online",
-        needs_cluster=True,
     ),
     HealthCheck(
         "Pending restart",
@@ -239,7 +233,7 @@ CHECKS = (
         reads=Topic.RESTARTS,
         remark="The schedule of Cluster-Aware Updating isn't checked",
     ),
-    HealthCheck(
+    cluster_check(
         "Nodes aren't drained when they shut down",
         (
             FaultRule(
@@ -253,7 +247,6 @@ CHECKS = (
         ),
         (),
         validate=None,
-        needs_cluster=True,
     ),
     HealthCheck(
         "Stopped service",
@@ -323,7 +316,7 @@ CHECKS = (
         reads=Topic.RECENT_ERRORS,
         remark="Once it has caused an error. Reading the policy would write a file on the node.",
     ),
-    HealthCheck(
+    cluster_check(
         "Clocks differ",
         (
             FaultRule(
@@ -345,7 +338,6 @@ CHECKS = (
         is_of_nodes=True,
         reads=Topic.CLOCKS,
         remark="By a minute or more",
-        needs_cluster=True,
     ),
     HealthCheck(
         "Full system drive",
@@ -372,7 +364,7 @@ CHECKS = (
         reads=Topic.SYSTEM_SPACE,
         remark="Less than 10 GB is free, or 30 GB on Azure Local. Below 1 GB, moves there warn.",
     ),
-    HealthCheck(
+    cluster_check(
         "Different system drive letters",
         ("validate:system.system-drive",),
         (Topic.NODE_WINDOWS,),
@@ -381,9 +373,8 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         code="system-drive",
         doubt="the path of ClusterStorage is different on {names}",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Different updates",
         ("missing-updates", "validate:system.updates"),
         (Topic.UPDATES,),
@@ -391,16 +382,14 @@ CHECKS = (
         listed_as="updates",
         is_of_nodes=True,
         remark="An update counts if at least half of the nodes have it",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Heartbeat settings are stricter than the default",
         ("strict-heartbeats",),
         (Topic.HEARTBEATS,),
         validate=None,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A node dropped out of the cluster",
         (
             FaultRule(
@@ -419,7 +408,6 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         code="real-fault",
         remark="In the last week. Moves there warn until one has succeeded.",
-        needs_cluster=True,
     ),
     HealthCheck(
         "Other failures and errors in Windows' logs",

@@ -9,8 +9,8 @@ from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
-    HealthCheck,
     always,
+    cluster_check,
 )
 
 _STORAGE = (Question.STORAGE,)
@@ -24,7 +24,7 @@ def _severity_of_state(_: Cluster, fault: ReportedFault) -> HealthSeverity:
 
 
 CHECKS = (
-    HealthCheck(
+    cluster_check(
         "Unhealthy or detached virtual disk",
         (
             FaultRule(
@@ -43,9 +43,8 @@ CHECKS = (
         validate="storage.pool-volumes",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Read-only or degraded pool",
         (
             FaultRule(
@@ -62,18 +61,16 @@ CHECKS = (
         validate="storage.pool-volumes",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Failed or failing drive",
         ("drive-failed", "drive-failing"),
         (Topic.POOL,),
         validate="storage.pool-drives",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Unfinished repair, or suspended drives (storage maintenance mode)",
         (
             "pool",
@@ -91,9 +88,8 @@ CHECKS = (
         validate="storage.pool-volumes",
         changes=_STORAGE,
         endangers=_WITHOUT_A_NODE,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Another storage job is running",
         (
             FaultRule(
@@ -110,17 +106,15 @@ CHECKS = (
         validate=None,
         endangers=(RequestAction.DRAIN,),
         remark="The runbook of a patch night waits for it",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "No reserve, full pool, or only two copies",
         ("pool-reserve", "pool-space", "two-copies"),
         (Topic.POOL,),
         validate="storage.pool-reserve",
         changes=_STORAGE,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Fault of the Health Service",
         (
             FaultRule(
@@ -137,6 +131,5 @@ CHECKS = (
         listed_as="faults of the Health Service",
         reads=Topic.HEALTH_FAULTS,
         remark="From 2019 on",
-        needs_cluster=True,
     ),
 )

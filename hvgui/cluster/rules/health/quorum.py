@@ -5,11 +5,11 @@ from __future__ import annotations
 from hvgui.cluster.records.gaps import Question, Topic
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.check import (
-    HealthCheck,
+    cluster_check,
 )
 
 CHECKS = (
-    HealthCheck(
+    cluster_check(
         "Failed witness",
         ("witness-failed",),
         (Topic.QUORUM, Topic.WITNESS_STATE),
@@ -18,9 +18,8 @@ CHECKS = (
         endangers=(RequestAction.TAKE_OUT,),
         code="witness",
         listed_as="witness",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "No quorum, no witness, or votes removed",
         ("quorum", "no-witness", "no-spare-vote", "single-node"),
         (Topic.QUORUM,),
@@ -28,9 +27,8 @@ CHECKS = (
         changes=(Question.QUORUM,),
         endangers=(RequestAction.TAKE_OUT,),
         listed_as="quorum",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Witness inside the cluster",
         ("witness-inside",),
         (Topic.WITNESS_STATE,),
@@ -40,14 +38,12 @@ CHECKS = (
         told_as=("stops-cluster",),
         remark="If the share's server has the name of the cluster, a node, a VM or a role, "
         "or the address of a node or a VM",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Witness share in DFS",
         ("witness-in-dfs",),
         (Topic.WITNESS_STATE,),
         validate=None,
         remark="If its path begins with the domain",
-        needs_cluster=True,
     ),
 )

@@ -10,6 +10,7 @@ from hvgui.cluster.rules.health.check import (
     FaultRule,
     HealthCheck,
     always,
+    cluster_check,
 )
 
 CHECKS = (
@@ -21,7 +22,7 @@ CHECKS = (
         remark="It lags if it has missed three cycles and is at least 15 minutes behind",
     ),
     HealthCheck("Disk isn't replicated", ("unreplicated-disk",), (Topic.REPLICATION,), validate=None),
-    HealthCheck(
+    cluster_check(
         "Replica Broker is down",
         (
             FaultRule(
@@ -38,7 +39,6 @@ CHECKS = (
         (Topic.ROLES,),
         validate="cluster.resource-status",
         endangers=(RequestAction.MOVE_AWAY,),
-        needs_cluster=True,
     ),
     HealthCheck(
         "Missing or expiring certificate",

@@ -7,11 +7,11 @@ from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.check import (
     DRAINS,
     MOVES,
-    HealthCheck,
+    cluster_check,
 )
 
 CHECKS = (
-    HealthCheck(
+    cluster_check(
         "Nodes have too few networks in common",
         (
             "validate:network.configuration",
@@ -21,57 +21,50 @@ CHECKS = (
         ),
         (Topic.NETWORKS,),
         validate=None,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A node blocks cluster traffic, or lacks a network of VMs",
         ("validate:network.firewall", "validate:cluster.vm-networks"),
         (Topic.NETWORKS,),
-        validate=None,
+        validate="network.firewall",
         changes=MOVES,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Slow links",
         ("validate:network.latency", "validate:network.speed"),
         (Topic.LINK_SPEEDS,),
         validate=None,
         changes=DRAINS,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Nodes can't use a LUN",
         ("validate:storage.potential", "validate:storage.reservation", "validate:storage.latency"),
         (Topic.CLUSTER_DISKS,),
         validate=None,
         changes=MOVES,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Unsuitable or inaccessible witness",
         ("validate:storage.witness", "validate:storage.pool-witness", "validate:cluster.quorum"),
         (Topic.QUORUM,),
         validate=None,
         changes=(Question.QUORUM,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Uneven drives, or a small reserve",
         ("validate:storage.pool-drives", "validate:storage.pool-reserve"),
         (Topic.POOL,),
         validate=None,
         changes=(Question.STORAGE,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Different releases or hardware",
         ("validate:system.versions", "validate:system.hardware", "validate:system.virtualisation"),
         (Topic.NODE_WINDOWS, Topic.NODE_MEMORY),
         validate=None,
         changes=MOVES,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Processors, domains or services hinder a patch night",
         (
             "validate:system.manufacturers",
@@ -83,9 +76,8 @@ CHECKS = (
         validate=None,
         changes=DRAINS,
         endangers=(RequestAction.LIVE_MIGRATE,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Unsupported or untidy settings",
         (
             "validate:network.ip",
@@ -106,6 +98,5 @@ CHECKS = (
         ),
         (),
         validate=None,
-        needs_cluster=True,
     ),
 )

@@ -13,6 +13,7 @@ from hvgui.cluster.rules.health.check import (
     Each,
     FaultRule,
     HealthCheck,
+    cluster_check,
     is_vm_running,
     logged_lines,
 )
@@ -69,14 +70,13 @@ CHECKS = (
         told_as=("failed-when-read",),
         remark="In the last week, unless the VM has started since",
     ),
-    HealthCheck(
+    cluster_check(
         "Virtual TPM's certificates missing on a node",
         ("no-tpm-certificates",),
         (Topic.VIRTUAL_TPMS, Topic.TPM_CERTIFICATES),
         validate="cluster.spare-memory",
         changes=MOVES,
         endangers=(RequestAction.MOVE_TO,),
-        needs_cluster=True,
     ),
     HealthCheck(
         "Virtual TPM without certificates on its own node",
@@ -87,25 +87,23 @@ CHECKS = (
         endangers=START_OR_LEAVE,
         code="unmatched-tpm",
     ),
-    HealthCheck(
+    cluster_check(
         "Local configuration or parent disk",
         ("local-file",),
         (Topic.VM_FOLDERS, Topic.DISK_CHAINS),
         validate="cluster.vm-storage",
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Local disk or ISO",
         ("local-disk", "local-iso"),
         (Topic.VM_DISKS, Topic.DVD_DRIVES),
         validate="cluster.vm-storage",
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Disk on a share of a node",
         ("share-on-node",),
         (Topic.VM_DISKS,),
@@ -113,9 +111,8 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.RESTART_NODE,),
         remark="If the server has a node's name or address. The share fails with that node.",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Other files on a share inside the cluster",
         ("share-inside",),
         (Topic.VM_DISKS, Topic.DVD_DRIVES, Topic.VM_FOLDERS),
@@ -124,9 +121,8 @@ CHECKS = (
         endangers=(RequestAction.RESTART_NODE,),
         doubt="a file of {names} is on a share inside the cluster",
         remark="Also if the server has the name of a VM",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "VM isn't clustered, or may not restart or move",
         ("not-clustered", "no-restart", "no-failover-left", "cannot-move"),
         (Topic.VMS, Topic.ROLES, Topic.VM_DISKS),
@@ -134,9 +130,8 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
         listed_as="VMs that can't move or aren't clustered",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Only one possible owner",
         ("one-owner",),
         (Topic.POSSIBLE_OWNERS, Topic.CONFIGURATION_OWNERS),
@@ -144,15 +139,13 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
         remark="Those of the configuration resource count too",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Local checkpoint or paging folder",
         ("local-checkpoint-folder", "local-paging-folder"),
         (Topic.VM_FOLDERS,),
         validate=None,
         endangers=(RequestAction.CHECKPOINT,),
-        needs_cluster=True,
     ),
     HealthCheck(
         "Stopped VM has lost its storage",
@@ -199,16 +192,15 @@ CHECKS = (
         doubt="an ISO file of {names} is gone",
         remark="Unless it's on a share. File permissions aren't read.",
     ),
-    HealthCheck(
+    cluster_check(
         "A pass-through disk or a device of the node is assigned to the VM",
         ("pass-through", "bound-device"),
         (Topic.VM_DISKS, Topic.VM_DEVICES),
         validate="cluster.spare-memory",
         changes=MOVES,
         endangers=(RequestAction.MOVE_AWAY,),
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "Virtual Fibre Channel differs",
         ("no-virtual-san",),
         (Topic.FIBRE_CHANNEL, Topic.VIRTUAL_SANS),
@@ -216,7 +208,6 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.MOVE_TO,),
         remark="The zoning of the SAN isn't checked",
-        needs_cluster=True,
     ),
     HealthCheck(
         "A VM exceeds a NUMA node, and NUMA spanning is off",
@@ -226,22 +217,20 @@ CHECKS = (
         changes=MOVES,
         endangers=(RequestAction.LIVE_MIGRATE_TO,),
     ),
-    HealthCheck(
+    cluster_check(
         "Redundant VMs share a node",
         ("together", "rule-broken"),
         (Topic.VMS, Topic.ROLES),
         validate=None,
         listed_as="VMs that belong apart",
         remark="From affinity rules, and from names such as DC01 and DC02",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A failure breaks a placement rule",
         ("failure-breaks-rule",),
         (Topic.AFFINITY_RULES,),
         validate=None,
         changes=(Question.FAILOVER,),
-        needs_cluster=True,
     ),
     HealthCheck(
         "A guest hangs, reports a fault or lacks memory",

@@ -14,6 +14,7 @@ from hvgui.cluster.rules.health.check import (
     FaultRule,
     HealthCheck,
     HostTexts,
+    cluster_check,
     is_on_its_node,
     logged_lines,
     node_of,
@@ -69,7 +70,7 @@ CHECKS = (
         "at 97 %, or with 14 days left. A date needs a week of history. "
         "Shares count too, and local drives with VMs.",
     ),
-    HealthCheck(
+    cluster_check(
         "Lost paths to a LUN",
         (
             FaultRule(
@@ -91,7 +92,6 @@ CHECKS = (
         listed_as="SAN paths",
         reads=Topic.SAN_PATHS,
         remark="With Microsoft's MPIO. The node's **Properties** tab shows them.",
-        needs_cluster=True,
     ),
     HealthCheck(
         "Only one path to a LUN",
@@ -107,7 +107,7 @@ CHECKS = (
         (Topic.SAN_PATHS,),
         validate="storage.paths",
     ),
-    HealthCheck(
+    cluster_check(
         "A node lacks a LUN that most nodes have",
         (
             FaultRule(
@@ -124,9 +124,8 @@ CHECKS = (
         changes=DRAINS,
         endangers=(RequestAction.MOVE_TO,),
         remark="With Microsoft's MPIO, from three nodes on",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A node accesses a volume only through another node",
         (
             FaultRule(
@@ -148,9 +147,8 @@ CHECKS = (
         endangers=(RequestAction.MOVE_TO,),
         listed_as="each node's access to volumes",
         reads=Topic.VOLUME_ACCESS,
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A volume is paused on a node",
         (
             FaultRule(
@@ -168,9 +166,8 @@ CHECKS = (
         changes=MOVES,
         endangers=(*START_OR_ARRIVE, RequestAction.REWRITE, RequestAction.WRITE),
         doubt="a volume was paused or unavailable on {names}",
-        needs_cluster=True,
     ),
-    HealthCheck(
+    cluster_check(
         "A driver, or ReFS on a SAN, forces redirection",
         (
             FaultRule(
@@ -190,7 +187,6 @@ CHECKS = (
         ),
         (Topic.VOLUME_ACCESS,),
         validate="cluster.volumes",
-        needs_cluster=True,
     ),
     HealthCheck(
         "Volume or disk faulty, offline, redirected or in maintenance mode",
@@ -219,7 +215,7 @@ CHECKS = (
         listed_as="iSCSI sessions",
         reads=Topic.ISCSI_SESSIONS,
     ),
-    HealthCheck(
+    cluster_check(
         "Lost iSCSI connections",
         (
             FaultRule(
@@ -236,7 +232,6 @@ CHECKS = (
         validate="storage.paths",
         changes=DRAINS,
         endangers=(RequestAction.MOVE_TO,),
-        needs_cluster=True,
     ),
     HealthCheck(
         "Recent storage errors",

@@ -89,7 +89,7 @@ def _all_down_text(evidence: HealthEvidence, vms: Sequence[VirtualMachine]) -> s
 
 def _same_node_finding(evidence: HealthEvidence, name: str, vms: Sequence[VirtualMachine]) -> HealthFinding:
     cluster = evidence.cluster
-    node = evidence.cluster.nodes[vms[0].owner]
+    node = cluster.nodes[vms[0].owner]
     vm_names = some_vms(cluster, [vm.id for vm in vms])
     is_known = all(vm.guest.is_domain_controller for vm in vms)
     relation = "are domain controllers" if name == _CONTROLLERS_GROUP else "stand in for each other"

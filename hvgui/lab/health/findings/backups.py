@@ -18,18 +18,19 @@ from hvgui.cluster.rules.vms.protection import (
 )
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.checks.disk_plan import extension
-from hvgui.requests.findings.parts import INFO, WARNING, of_vm, one_if_many
-from hvgui.requests.findings.vm_files import damaged_chain, leftover_files, on_vm
+from hvgui.requests.findings.parts import INFO, WARNING, of_vm, on_vm, one_if_many
+from hvgui.requests.findings.vm_files import damaged_chain, leftover_files
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 
 def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the backups and disk chains of an imported cluster."""
     vms = [vm for vm in cluster.vms.values() if vm.can_run]
-    yield from _old_backup_findings(_vms_in_use(cluster))
-    yield from (finding for vm in cluster.vms.values() if (finding := damaged_chain(vm)))
+    in_use = _vms_in_use(cluster)
+    yield from _old_backup_findings(in_use)
+    yield from filter(None, map(damaged_chain, cluster.vms.values()))
     yield from one_if_many(
-        [finding for vm in vms if not vm.protection.is_fragile and (finding := leftover_files(cluster, vm))],
+        (leftover_files(cluster, vm) for vm in vms if not vm.protection.is_fragile),
         "{vms} run on chains of leftover files",
         "The files grow unseen, slow the disks down, and keep them from being expanded.",
         "Find out why the backups don't finish. Then merge the files of each VM with Merge-VHD while it is off.",
@@ -37,17 +38,13 @@ def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     # A pass-through disk that isn't the cluster's has a finding of its own.
     explained_vms = {vm for gap in open_gaps(cluster) if gap.topic is Topic.UNSHARED_DISKS for vm in gap.vms}
     yield from one_if_many(
-        [
-            finding
-            for vm in _vms_in_use(cluster)
-            if vm.id not in explained_vms and (finding := _inconsistent_backup_finding(vm))
-        ],
+        (_inconsistent_backup_finding(vm) for vm in in_use if vm.id not in explained_vms),
         "{vms} can't be backed up consistently from the host",
         "Such a backup fails, lacks a disk, or is like one after a crash.",
         "Turn on their integration service for backup, or back them up from inside their guests.",
     )
     yield from one_if_many(
-        [finding for vm in vms if (finding := _old_format_finding(cluster, vm))],
+        (_old_format_finding(cluster, vm) for vm in vms),
         "{vms} have differencing disks in the old VHD format",
         "A power failure can damage them.",
         "Merge each disk into its parent, and convert that to VHDX while its VM is off.",

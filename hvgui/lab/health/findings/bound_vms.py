@@ -17,7 +17,7 @@ from hvgui.cluster.records.vm_settings import FileUse, LocalFile, MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.live_migration import move_type_threshold
-from hvgui.cluster.rules.network.switches import every_switch, lacking_switches, protected_inner_adapters, vms_on_switch
+from hvgui.cluster.rules.network.switches import every_switch, lacking_switches, protected_inner_adapters
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -47,10 +47,14 @@ from hvgui.requests.findings.parts import (
     of_vm,
     of_vms,
     offered,
+    on_vm,
     some_vms,
+    stay_offline_sentence,
+    vms_of,
 )
 from hvgui.requests.findings.tied_vms import (
     bound_device,
+    clustered_vms_on,
     has_one_owner,
     local_disk,
     local_file,
@@ -69,14 +73,13 @@ from hvgui.requests.vms.settings import SetDvdDrive
 def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return a finding for each cause that keeps VMs on their node."""
     cluster = evidence.cluster
-    nodes = members(evidence.cluster)
+    nodes = members(cluster)
     if len(nodes) < 2:
         return list(future_shortage_findings(cluster, ()))
-    clustered = [vm for vm in cluster.vms.values() if vm.highly_available and vm.can_run and vm.owner in nodes]
+    vms = [vm for vm in cluster.vms.values() if vm.can_run and vm.owner in nodes]
+    clustered = [vm for vm in vms if vm.highly_available]
     findings: list[HealthFinding] = []
-    for vm in cluster.vms.values():
-        if not vm.can_run or vm.owner not in nodes:
-            continue
+    for vm in vms:
         if vm.highly_available:
             findings += _clustered_vm_findings(evidence, vm, nodes)
         else:
@@ -85,13 +88,14 @@ def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
         findings += _missing_switch_findings(evidence, switch, nodes)
     findings += node_shortage_findings(evidence, clustered)
     # Any other VM that can't move gets a general finding.
-    explained = {thing.id for finding in findings for thing in finding.objects if thing.kind == "vm"}
+    explained = vms_of(findings)
     if cluster.migration.excludes_all_networks:  # That has a finding of its own.
         explained |= {vm for vm, stay in evidence.bound.items() if "networks-excluded" in dict(stay.obstacles)}
     explained |= vms_with(cluster, BadState.SWITCH_UNKNOWN)
     findings += _other_obstacle_findings(evidence, [vm for vm in evidence.bound if vm not in explained], nodes)
-    findings += _saved_by_drains_findings(evidence)
-    findings += _stopped_by_drains_findings(evidence)
+    running = [vm for vm in cluster.vms.values() if vm.is_running and vm.highly_available]
+    findings += _saved_by_drains_findings(cluster, [vm for vm in running if vm.id not in evidence.bound])
+    findings += _stopped_by_drains_findings(cluster, running)
     return [*findings, *future_shortage_findings(cluster, clustered)]
 
 
@@ -147,10 +151,8 @@ def _add_switch_fix(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[Nod
     return offered(cluster, "Add switch", f"Add {switch.name} to {names}.", [request])
 
 
-def _saved_by_drains_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    cluster = evidence.cluster
-    running = (vm for vm in cluster.vms.values() if vm.is_running and vm.highly_available)
-    saved = [vm for vm in running if vm.id not in evidence.bound and is_saved_by_drains(cluster, vm)]
+def _saved_by_drains_findings(cluster: Cluster, running: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+    saved = [vm for vm in running if is_saved_by_drains(cluster, vm)]
     # The priority No Auto Start has a finding of its own, whose fix ends this too.
     saved = [vm for vm in saved if vm.priority is not Priority.NO_AUTO_START or vm.move_type is MoveType.QUICK]
     if not saved:
@@ -172,9 +174,7 @@ def _saved_by_drains_findings(evidence: HealthEvidence) -> Iterator[HealthFindin
     )
 
 
-def _stopped_by_drains_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    cluster = evidence.cluster
-    running = (vm for vm in cluster.vms.values() if vm.is_running and vm.highly_available)
+def _stopped_by_drains_findings(cluster: Cluster, running: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
     vms = [vm.id for vm in running if is_stopped_by_move_type(vm)]
     if not vms:
         return
@@ -207,15 +207,13 @@ def _clustered_vm_findings(
     if has_one_owner(vm, nodes):
         yield replace(one_owner(cluster, vm, stays_offline()), fix=_allow_all_nodes_fix(cluster, vm))
     if vm.state.holds_memory and (vm.priority is Priority.NO_AUTO_START or vm.failover.most_failures == 0):
-        yield from _never_restarted_findings(evidence, vm)
-    elif vm.state.holds_memory and has_no_failover_left(cluster, vm) and evidence.stays_offline(vm):
+        if stays_offline():
+            yield _never_restarted_finding(cluster, vm)
+    elif vm.state.holds_memory and has_no_failover_left(cluster, vm) and stays_offline():
         yield _used_up_failovers_finding(cluster, vm)
 
 
-def _never_restarted_findings(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
-    if not evidence.stays_offline(vm):
-        return
-    cluster = evidence.cluster
+def _never_restarted_finding(cluster: Cluster, vm: VirtualMachine) -> HealthFinding:
     policy = vm.failover
     if policy.most_failures == 0:
         policy = replace(policy, most_failures=None)
@@ -231,31 +229,20 @@ def _never_restarted_findings(evidence: HealthEvidence, vm: VirtualMachine) -> I
         title = f"{vm.name} is allowed no failover"
         advice = "Give it the usual failover policy."
     request = SetFailoverPolicy(vm.id, policy, vm.anti_affinity, vm.start_delay_seconds, priority)
-    yield HealthFinding(
-        key_of("no-restart", vm.name),
-        CRITICAL,
-        title,
-        consequence,
-        (of_vm(vm),),
-        offered(cluster, "Let it restart", advice, [request]),
-        Urgency.ON_FAILURE,
-        1,
-    )
+    return on_vm("no-restart", vm, CRITICAL, title, consequence, offered(cluster, "Let it restart", advice, [request]))
 
 
 def _used_up_failovers_finding(cluster: Cluster, vm: VirtualMachine) -> HealthFinding:
     policy = replace(vm.failover, most_failures=len(vm.failed_over_ns) + 1)
     request = SetFailoverPolicy(vm.id, policy, vm.anti_affinity, vm.start_delay_seconds, vm.priority)
     period = f"{vm.failover.period_hours:g} hours"
-    return HealthFinding(
-        key_of("no-failover-left", vm.name),
+    return on_vm(
+        "no-failover-left",
+        vm,
         CRITICAL,
         f"{vm.name} has used up its failovers",
         f"If {cluster.nodes[vm.owner].name} fails within {period} of them, it's left failed.",
-        (of_vm(vm),),
         offered(cluster, "Allow one more", f"Wait, or allow {policy.most_failures} failures in {period}.", [request]),
-        Urgency.ON_FAILURE,
-        1,
     )
 
 
@@ -281,10 +268,9 @@ def _move_file_fix(cluster: Cluster, vm: VirtualMachine, file: LocalFile, next_s
 
 def _not_clustered_findings(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
-    node = evidence.cluster.nodes[vm.owner]
+    node = cluster.nodes[vm.owner]
     if not vm.state.holds_memory and not vm.is_awaited:
         return
-    fix = _make_highly_available_fix(cluster, vm)
     seconds = _night_down_seconds(evidence, vm.id)
     night = f"whenever {node.name} restarts"
     if seconds:
@@ -295,7 +281,7 @@ def _not_clustered_findings(evidence: HealthEvidence, vm: VirtualMachine) -> Ite
         f"{vm.name} isn't clustered",
         f"It doesn't fail over, and it's off {night}.",
         (of_vm(vm), of_node(node)),
-        fix,
+        _make_highly_available_fix(cluster, vm),
         Urgency.ON_FAILURE,
         1,
     )
@@ -314,7 +300,7 @@ def _missing_switch_findings(
     lacking = [cluster.nodes[node] for node in nodes if not switch.is_on(node)]
     if not lacking:
         return
-    using = [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
+    using = clustered_vms_on(cluster, switch)
     offline = [vm for vm in using if is_offline_for(evidence, cluster.vms[vm], RefusalCode.NO_SWITCH, lacking)]
     finding = missing_switch(cluster, switch, lacking, using, offline)
     stuck = {*offline, *evidence.bound}
@@ -336,10 +322,10 @@ def _other_obstacle_findings(
             with_processors.setdefault(vm.owner, []).append(vm.id)
         else:
             by_cause.setdefault((vm.owner, _grouping_key(cluster, vm, evidence.bound[vm.id])), []).append(vm.id)
-    yield from (
-        _different_processors_finding(evidence, owner, stuck_vms, nodes) for owner, stuck_vms in with_processors.items()
-    )
-    yield from (_cannot_move_finding(evidence, owner, stuck_vms) for (owner, _), stuck_vms in by_cause.items())
+    for owner, stuck_vms in with_processors.items():
+        yield _different_processors_finding(evidence, owner, stuck_vms, nodes)
+    for (owner, _), stuck_vms in by_cause.items():
+        yield _cannot_move_finding(evidence, owner, stuck_vms)
 
 
 def _grouping_key(cluster: Cluster, vm: VirtualMachine, stay: Stay) -> Hashable:
@@ -353,7 +339,7 @@ def _different_processors_finding(
 ) -> HealthFinding:
     """Return the finding on VMs that only move by restarting. Other processors don't keep them from failing over."""
     cluster = evidence.cluster
-    node = evidence.cluster.nodes[owner]
+    node = cluster.nodes[owner]
     return HealthFinding(
         key_of("processors", node.name),
         WARNING,
@@ -370,28 +356,27 @@ def _different_processors_finding(
 
 def _cannot_move_finding(evidence: HealthEvidence, owner: NodeId, stuck_vms: Sequence[VmId]) -> HealthFinding:
     cluster = evidence.cluster
-    node = evidence.cluster.nodes[owner]
+    node = cluster.nodes[owner]
     # A lack of memory has a finding of its own.
     lacking_memory = {vm for vm, why in evidence.losses[owner].reasons.items() if why.lacks_memory}
     offline = [vm for vm in stuck_vms if evidence.stays_offline(cluster.vms[vm]) and vm not in lacking_memory]
     if offline:
-        stay = plural(len(offline), "stays", "stay")
-        consequence = f"{some_vms(cluster, offline)} {stay} offline if {node.name} fails."
+        consequence = stay_offline_sentence(cluster, offline)
     else:
         consequence = f"{plural(len(stuck_vms), 'It is', 'They are')} interrupted in a patch night."
-    reason = f"{capitalized(evidence.bound[stuck_vms[0]].reason)}."
-    if len(stuck_vms) > 1:
-        reason = _stay_detail(evidence, stuck_vms[0])
+    stay = evidence.bound[stuck_vms[0]]
+    detail = _stay_detail(evidence, stuck_vms[0])
+    reason = detail if len(stuck_vms) > 1 else f"{capitalized(stay.reason)}."
     return HealthFinding(
         key_of("cannot-move", cluster.vms[stuck_vms[0]].name),
         critical_if(bool(offline)),
         f"{some_vms(cluster, stuck_vms)} can't leave {node.name}",
         f"{reason} {consequence}",
         (*of_vms(cluster, stuck_vms), of_node(node)),
-        HealthFix(evidence.bound[stuck_vms[0]].remedy),
+        HealthFix(stay.remedy),
         Urgency.ON_FAILURE if offline else Urgency.IN_MAINTENANCE,
         len(stuck_vms),
-        details=(_stay_detail(evidence, stuck_vms[0]),),
+        details=(detail,),
     )
 
 

@@ -29,7 +29,18 @@ from hvgui.lab.health.evidence import COST_OF_UNPLACED_VM, HealthEvidence
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, offline_then
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import UsualPeak, has_real_loads
-from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_node, of_vm, of_vms, offered, some_vms
+from hvgui.requests.findings.parts import (
+    CRITICAL,
+    INFO,
+    WARNING,
+    key_of,
+    of_node,
+    of_nodes,
+    of_vm,
+    of_vms,
+    offered,
+    some_vms,
+)
 from hvgui.requests.health.report import HealthFinding, HealthFix
 from hvgui.requests.nodes.servicing import AddNodeMemory
 from hvgui.requests.verdicts.failures import MAX_PLACED_FOR_PRICE
@@ -45,7 +56,6 @@ _MAX_VMS_PLACED = 20_000
 """VMs that are placed one by one in search of a fix."""
 _MORE_MEMORY_ADVICE = "Add memory or a node, or give VMs less memory."
 _OPTIMIZE_ADVICE = "Optimize the cluster after a failure, or add a node."
-_MORE_PROCESSORS_ADVICE = "Add a node or processors, or move load to another cluster."
 
 
 def capacity_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> Iterator[HealthFinding]:
@@ -76,10 +86,11 @@ def capacity_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> 
             general_shortages[node] = result
     if general_shortages:
         yield _no_reserve_finding(evidence, general_shortages, explained)
-    verdicts = evidence.node_verdicts
-    unknown = {node: result for node, result in losses.items() if verdicts[node].reason(*OF_RULE_ALONE)}
+    unknown = [node for node in losses if evidence.node_verdicts[node].reason(*OF_RULE_ALONE)]
     if unknown and evidence.is_complete:
-        yield _unknown_failure_finding(cluster, unknown)
+        title = "It isn't known whether every node can fail"
+        advice = "Simulate the failure with What if."
+        yield _node_failure_finding(cluster, "n-1-unknown", WARNING, title, unknown, losses[unknown[0]].why, advice)
     yield from _overload_findings(evidence, has_memory=not short_losses)
     yield from _broken_rule_findings(evidence)
 
@@ -159,7 +170,7 @@ def _large_vms_finding(
     cluster = evidence.cluster
     largest = max(large, key=lambda vm: vm.memory.settings.startup_bytes)
     node = largest.owner
-    others = [host for host in evidence.spare.hosts if host != largest.owner]
+    others = [host for host in evidence.spare.hosts if host != node]
     roomiest = sorted(others, key=lambda host: -cluster.free_bytes_on(host))
     free_bytes = max(0, cluster.free_bytes_on(roomiest[0]))
     needed, free = format_compared_bytes(largest.memory.settings.startup_bytes, free_bytes)
@@ -229,17 +240,14 @@ def _add_memory_fix(
 
     Each choice has nodes that all get the same amount.
     """
-    if not evidence.is_complete:
-        return HealthFix(_MORE_MEMORY_ADVICE)
-    cluster = evidence.spare.cluster
     sufficient = _sufficient_amounts(evidence, failing, choices, explained)
-    smallest = next(sufficient, None)
+    smallest = next(sufficient, None) if evidence.is_complete else None
     if smallest is None:
         return HealthFix(_MORE_MEMORY_ADVICE)
     amounts = chain((smallest,), islice(sufficient, _MORE_STEPS))
     enough = (amount for amount in amounts if not any(_is_low_on_memory(amount, node) for node in failing))
     more_bytes, requests, _ = next(enough, smallest)
-    names = list_names([cluster.nodes[request.node].name for request in requests])
+    names = list_names([evidence.cluster.nodes[request.node].name for request in requests])
     advice = f"Add {format_bytes(more_bytes)} of memory to {plural(len(requests), names, f'each of {names}')}."
     return offered(evidence.cluster, "Add memory", advice, requests)
 
@@ -308,19 +316,6 @@ def _is_low_on_memory(amount: _MoreMemory, failing: NodeId) -> bool:
     return any(used_bytes[node] > limit * cluster.nodes[node].memory_for_vms_bytes for node in left)
 
 
-def _unknown_failure_finding(cluster: Cluster, unknown: Mapping[NodeId, LossResult]) -> HealthFinding:
-    node, result = next(iter(unknown.items()))
-    return HealthFinding(
-        "n-1-unknown",
-        WARNING,
-        "It isn't known whether every node can fail",
-        f"If {cluster.nodes[node].name} fails, {result.why}.",
-        tuple(of_node(cluster.nodes[node]) for node in unknown),
-        HealthFix("Simulate the failure with What if."),
-        Urgency.ON_FAILURE,
-    )
-
-
 # Overload and broken rules after a failure
 
 
@@ -351,7 +346,7 @@ def _overload_findings(evidence: HealthEvidence, *, has_memory: bool) -> Iterato
         title = "A failure overloads the processors"
         if load.code is ReasonCode.PROCESSORS_SHORT:
             severity = CRITICAL
-            advice = _MORE_PROCESSORS_ADVICE
+            advice = "Add a node or processors, or move load to another cluster."
         else:
             severity = WARNING
             advice = _OPTIMIZE_ADVICE
@@ -393,5 +388,5 @@ def _node_failure_finding(
 ) -> HealthFinding:
     """Return a finding on the failure of any of these nodes. `clause`: what that of the first one does."""
     consequence = f"If {cluster.nodes[nodes[0]].name} fails, {clause}."
-    objects = tuple(of_node(cluster.nodes[node]) for node in nodes)
+    objects = of_nodes(cluster, nodes)
     return HealthFinding(key, severity, title, consequence, objects, HealthFix(advice), Urgency.ON_FAILURE)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.capacity import SOON_DAYS, TRUSTED_DAYS, CapacityReport, CapacityResource
@@ -20,29 +21,29 @@ from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.parts import WARNING, of_cluster
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthFix
 
-_QUESTION = "If it keeps growing"
+_card = partial(HealthCard, "growth", "If it keeps growing")
 
 
 def growth_card(evidence: HealthEvidence) -> HealthCard:
     """Return what runs out first, and when."""
     if gaps := doubts(evidence.cluster, Question.FAILOVER, Question.SPACE):
         detail = capitalized(gap_clause(evidence.cluster, gaps[0]))
-        return HealthCard("growth", _QUESTION, Rating.UNKNOWN, "Unknown", detail)
+        return _card(Rating.UNKNOWN, "Unknown", detail)
     report = evidence.capacity
     if report is None and evidence.has_history:
-        return HealthCard("growth", _QUESTION, Rating.IN_PROGRESS, "Being calculated")
+        return _card(Rating.IN_PROGRESS, "Being calculated")
     resources = report.resources if report else ()
     known = [resource for resource in resources if resource.runway.is_known]
     if report is None or not any(resource.has_growth for resource in known):
-        return HealthCard("growth", _QUESTION, Rating.UNKNOWN, "Unknown", "There is too little history")
+        return _card(Rating.UNKNOWN, "Unknown", "There is too little history")
     first = min(known, key=lambda resource: resource.runway.days)
     runway = first.runway
     months = report.question.months
     rising = min(known, key=lambda resource: resource.days_if_rise_goes_on)
     if rising.days_if_rise_goes_on <= SOON_DAYS < runway.days:
-        return HealthCard("growth", _QUESTION, Rating.WARNING, f"{rising.label}: rising fast", rising.rise_text)
+        return _card(Rating.WARNING, f"{rising.label}: rising fast", rising.rise_text)
     if runway.until is None:
-        return HealthCard("growth", _QUESTION, report.runway.rating(months), report.runway.text, _why_no_date(report))
+        return _card(report.runway.rating(months), report.runway.text, _why_no_date(report))
     return _card_with_date(report, first)
 
 
@@ -50,14 +51,14 @@ def _card_with_date(report: CapacityReport, first: CapacityResource) -> HealthCa
     runway = first.runway
     months = report.question.months
     if runway.is_over:
-        return HealthCard("growth", _QUESTION, Rating.BAD, f"{first.label}: used up")
+        return _card(Rating.BAD, f"{first.label}: used up")
     rating = report.runway.rating(months) if runway.lasts(months) else runway.rating(months)
     if rating is Rating.BAD and runway.days > CRITICAL_DAYS:
         rating = Rating.WARNING
     detail = runway.range_text
     if not first.is_stored:
         detail = _obstacle_text(report) or detail
-    return HealthCard("growth", _QUESTION, rating, f"{first.label}: until {runway.text}", detail)
+    return _card(rating, f"{first.label}: until {runway.text}", detail)
 
 
 def _obstacle_text(report: CapacityReport) -> str:

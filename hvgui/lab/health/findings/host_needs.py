@@ -30,6 +30,7 @@ from hvgui.requests.findings.parts import (
     of_volume,
     offered,
     some_vms,
+    stay_offline_sentence,
     with_button,
 )
 from hvgui.requests.findings.vm_files import local_folders, missing_isos
@@ -109,10 +110,7 @@ def _unmet_need_findings(
     nodes = [node for node in members if node.id in lacking_ids]
     offline = [vm for vm in affected_vms if is_offline_for(evidence, vm, code, refusing_nodes_by_vm[vm.id])]
     if offline:
-        on_same_node = [vm.id for vm in offline if vm.owner == offline[0].owner]
-        stay = plural(len(on_same_node), "stays", "stay")
-        owner = cluster.nodes[offline[0].owner]
-        consequence = f"{some_vms(cluster, on_same_node)} {stay} offline if {owner.name} fails."
+        consequence = stay_offline_sentence(cluster, [vm.id for vm in offline])
     else:
         consequence = f"{some_vms(cluster, [vm.id for vm in affected_vms])} can't run on every node."
     yield HealthFinding(

@@ -18,7 +18,7 @@ from hvgui.cluster.rules.storage.thin_volumes import is_above_alert
 from hvgui.cluster.values.names import plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.pool_checks import volume_names
-from hvgui.requests.findings.drives import failed_drives, go_offline, weak_drive
+from hvgui.requests.findings.drives import failed_drives, go_offline, weak_drive, weak_drives
 from hvgui.requests.findings.parts import (
     CRITICAL,
     WARNING,
@@ -39,15 +39,23 @@ def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
     assessment = evidence.assessment
     for doubt in assessment.about(Aspect.POOL):
-        yield _unread_pool_finding(cluster, doubt)
+        yield HealthFinding(
+            "not-read:pool",
+            WARNING,
+            doubt.title,
+            "What failures and patch nights do to its volumes may differ from the simulation.",
+            (of_pool(cluster),),
+            HealthFix("Read the cluster again with the current collector, once its pool is healthy."),
+            details=(doubt.sentence,),
+            is_gap=True,
+        )
     if not cluster.pool.exists:
         return
 
     drive_failures = [_failed_drive_finding(evidence, drive, finding) for drive, finding in failed_drives(cluster)]
     yield from drive_failures
-    for drive in cluster.pool.weak_drives:
-        if drive.node in cluster.nodes:
-            yield _weak_drive_finding(evidence, drive)
+    for drive in weak_drives(cluster):
+        yield _weak_drive_finding(evidence, drive)
 
     has_critical_drive = any(finding.severity is CRITICAL for finding in drive_failures)
     is_degradation_explained = has_critical_drive or any(not node.is_up for node in evidence.absent)
@@ -55,30 +63,23 @@ def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         if statement.rating is Rating.BAD or not is_degradation_explained:
             yield _unhealthy_volumes_finding(cluster, statement)
 
-    yield from _space_findings(evidence)
+    for statement in assessment.about(Aspect.POOL_SPACE):
+        urgency = Urgency.NOW if statement.rating is Rating.BAD else Urgency.SOON
+        yield _shortage_finding(cluster, statement, "pool-space", urgency, lambda grown: not is_above_alert(grown.pool))
     if not drive_failures:
-        yield from _reserve_findings(evidence)
+        for statement in assessment.about(Aspect.POOL_RESERVE):
+            yield _shortage_finding(cluster, statement, "pool-reserve", Urgency.ON_FAILURE, _has_reserve)
     if not is_degradation_explained:
         yield from _single_failure_findings(evidence)
     yield from _two_copies_findings(cluster)
 
 
-def _unread_pool_finding(cluster: Cluster, doubt: Statement) -> HealthFinding:
-    consequence = "What failures and patch nights do to its volumes may differ from the simulation."
-    fix = HealthFix("Read the cluster again with the current collector, once its pool is healthy.")
-    objects = (of_pool(cluster),)
-    return HealthFinding(
-        "not-read:pool", WARNING, doubt.title, consequence, objects, fix, details=(doubt.sentence,), is_gap=True
-    )
-
-
-def _reserve_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    """Yield a finding if the pool lacks the free space to rebuild a failed drive."""
-    cluster = evidence.cluster
-    for statement in evidence.assessment.about(Aspect.POOL_RESERVE):
-        finding = as_finding(statement, "pool-reserve", (of_pool(cluster),), Urgency.ON_FAILURE)
-        fix = more_drives_fix(cluster, _has_reserve) or finding.fix
-        yield replace(finding, fix=fix, explains=("pool-reserve",))
+def _shortage_finding(
+    cluster: Cluster, statement: Statement, key: str, urgency: Urgency, is_enough: Callable[[Cluster], bool]
+) -> HealthFinding:
+    """Return a statement on the pool's free space, with the drives that would end the shortage."""
+    finding = as_finding(statement, key, (of_pool(cluster),), urgency)
+    return replace(finding, fix=more_drives_fix(cluster, is_enough) or finding.fix, explains=("pool-reserve",))
 
 
 def _single_failure_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
@@ -143,15 +144,6 @@ def more_drives_fix(cluster: Cluster, is_enough: Callable[[Cluster], bool]) -> H
 
 def _has_reserve(cluster: Cluster) -> bool:
     return capacity(cluster.pool).free_bytes > 0 and has_room_for_repair(cluster.pool, one_more=True)
-
-
-def _space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    cluster = evidence.cluster
-    for statement in evidence.assessment.about(Aspect.POOL_SPACE):
-        urgency = Urgency.NOW if statement.rating is Rating.BAD else Urgency.SOON
-        finding = as_finding(statement, "pool-space", (of_pool(cluster),), urgency)
-        fix = more_drives_fix(cluster, lambda grown: not is_above_alert(grown.pool)) or finding.fix
-        yield replace(finding, fix=fix, explains=("pool-reserve",))
 
 
 def _repair_advice(cluster: Cluster) -> str:

@@ -77,7 +77,8 @@ def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> I
             yield from _absent_node_findings(evidence, node, statement, explained)
     yield from _unavailable_vm_findings(evidence)
     yield from open_fault_findings(cluster, are_grouped=False)
-    yield from _failed_witness_findings(cluster)
+    if finding := failed_witness(cluster):
+        yield finding if witness_disk(cluster) else with_button(cluster, finding, "Restore", [RestoreWitnessShare()])
     yield from _network_storage_and_site_findings(evidence)
     yield from _overload_findings(evidence, Aspect.MEMORY, "low on memory", "memory")
     yield from _overload_findings(evidence, Aspect.PROCESSORS, "overloaded", "processors")
@@ -117,14 +118,10 @@ def vms_on_one_connection(cluster: Cluster) -> set[VmId]:
 
 def symptom_keys(cluster: Cluster) -> set[str]:
     """Return the keys of the findings that only show what a fault does."""
-    nodes = (cluster.nodes[node] for node, _ in unbound_switches(cluster))
-    return {key_of("network", f"VMs on {node.name}") for node in nodes} | _keys_of_redirection(cluster)
-
-
-def _keys_of_redirection(cluster: Cluster) -> set[str]:
-    """Return the keys of the findings on volumes that are only redirected because a node isn't connected to them."""
+    keys = {key_of("network", f"VMs on {cluster.nodes[node].name}") for node, _ in unbound_switches(cluster)}
+    # These volumes are only redirected because a node isn't connected to them.
     names = {fault.part for fault in faults_of(cluster, BadState.VOLUME_NOT_CONNECTED)}
-    return {
+    return keys | {
         key_of("storage", volume.name)
         for volume in cluster.volumes.values()
         if volume.name in names
@@ -132,15 +129,6 @@ def _keys_of_redirection(cluster: Cluster) -> set[str]:
         and cluster.luns[volume.lun].paths is not None
         and volume_state(cluster, volume) is VolumeState.REDIRECTED
     }
-
-
-def _failed_witness_findings(cluster: Cluster) -> Iterator[HealthFinding]:
-    finding = failed_witness(cluster)
-    if finding is None:
-        return
-    if witness_disk(cluster) is None:
-        finding = with_button(cluster, finding, "Restore", [RestoreWitnessShare()])
-    yield finding
 
 
 def _broken_network_symptoms(cluster: Cluster, network: Network, troubles: Sequence[Statement]) -> list[Statement]:
@@ -334,9 +322,9 @@ def _end_redirection_fix(cluster: Cluster, volume: Volume) -> HealthFix:
 def _missing_update_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the nodes that lack an update which at least half of the nodes of their release have."""
     by_system: dict[str, list[Node]] = {}
-    for node in cluster.nodes.values():
+    for node in cluster.member_nodes:
         # An empty list is one that wasn't read.
-        if node.is_member and node.installation.updates:
+        if node.installation.updates:
             by_system.setdefault(system_of(cluster, node), []).append(node)
     for nodes in by_system.values():
         counts = Counter(update for node in nodes for update in set(node.installation.updates))

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.protection import Replication, ReplicationHealth, ReplicationRole, ReplicationState
@@ -13,12 +15,12 @@ from hvgui.cluster.rules.knowledge.gaps import doubts
 from hvgui.cluster.rules.vms.protection import DAY_SECONDS, STATE_CLAUSES, age_text, is_lagging, unreplicated_disks
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.lab.capacity.waiting_replicas import waiting_replicas
-from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, key_of, of_vm, one_if_many
+from hvgui.requests.findings.parts import CRITICAL, INFO, WARNING, of_vm, on_vm, one_if_many
 from hvgui.requests.findings.replica_certificates import certificate_findings, host_names
 from hvgui.requests.health.report import HealthFinding, HealthFix
 
 _FIND_THE_CAUSE = "Find the cause under Replication > View Replication Health"
-_ADVICE_IF_STOPPED = {
+_ADVICE_IF_STOPPED: dict[ReplicationState | None, str] = {
     ReplicationState.NOT_STARTED: "Start the first copy with Start-VMInitialReplication on the primary VM.",
     ReplicationState.FAILED_OVER: "Complete the failover, and reverse the replication.",
     ReplicationState.PAUSED: "Resume it with Resume-VMReplication.",
@@ -40,9 +42,8 @@ def _replicated_vms(cluster: Cluster) -> list[tuple[VirtualMachine, Replication]
 def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the VMs that are replicated, and on the replicas that wait here."""
     replicated = _replicated_vms(cluster)
-    behind = [finding for vm, replication in replicated if (finding := _outdated_replica_finding(vm, replication))]
     yield from one_if_many(
-        behind,
+        (_outdated_replica_finding(vm, replication) for vm, replication in replicated),
         "The replicas of {vms} aren't up to date",
         "A disaster loses what has changed since. So many often have one cause, such as the link or the other site.",
         f"{_FIND_THE_CAUSE}, and resume each replication.",
@@ -53,7 +54,7 @@ def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
         "A disaster loses the data on these disks, although the replications look healthy.",
         "Add the disks with Set-VMReplication -ReplicatedDisks, or accept the risk if they only hold paging files.",
     )
-    yield from certificate_findings(cluster, (vm for vm, _ in replicated))
+    yield from certificate_findings(cluster, cluster.vms.values())
     yield from _replica_room_findings(cluster)
 
 
@@ -96,35 +97,22 @@ def _outdated_replica_finding(vm: VirtualMachine, replication: Replication) -> H
     details = [f"The other end is {replication.partner}."] if replication.partner else []
     if is_stopped and not replication.is_copy and state is not ReplicationState.FAILED_OVER:
         details.append("Meanwhile, its change logs (.hrl files) can fill its volume.")
-    advice = f"{_FIND_THE_CAUSE}."
-    if state is not None:
-        advice = _ADVICE_IF_STOPPED.get(state, advice)
+    advice = _ADVICE_IF_STOPPED.get(state, f"{_FIND_THE_CAUSE}.")
     milder = INFO if has_caught_up else WARNING
-    return HealthFinding(
-        key_of("replication", vm.name),
-        CRITICAL if is_critical else milder,
-        title,
-        consequence,
-        (of_vm(vm),),
-        HealthFix(advice),
-        Urgency.ON_FAILURE,
-        1,
-        details=tuple(details),
-    )
+    finding = on_vm("replication", vm, CRITICAL if is_critical else milder, title, consequence, advice)
+    return replace(finding, details=tuple(details))
 
 
 def _unreplicated_disks_finding(vm: VirtualMachine) -> HealthFinding:
     names = [disk.name for disk in unreplicated_disks(vm)]
     them = plural(len(names), "it", "them")
-    return HealthFinding(
-        key_of("unreplicated-disk", vm.name),
+    return on_vm(
+        "unreplicated-disk",
+        vm,
         WARNING,
         f"{vm.name}'s replica lacks {list_names(names, 2)}",
         f"A disaster loses the data on {them}. Disks that are added later aren't replicated by themselves.",
-        (of_vm(vm),),
-        HealthFix(f"Add {them} with Set-VMReplication -ReplicatedDisks, or accept the risk for a paging disk."),
-        Urgency.ON_FAILURE,
-        1,
+        f"Add {them} with Set-VMReplication -ReplicatedDisks, or accept the risk for a paging disk.",
     )
 
 

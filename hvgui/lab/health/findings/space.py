@@ -48,6 +48,7 @@ from hvgui.requests.findings.parts import (
     of_vms,
     of_volume,
     offered,
+    on_vm,
     some_vms,
 )
 from hvgui.requests.findings.volumes import full_drive, full_volume, gain_text, more_space_fix
@@ -88,19 +89,8 @@ class _OldCheckpoints(NamedTuple):
     """An estimate, because blocks that are new stay."""
     needed_bytes: int
     """The free space that merging needs."""
-
-    @property
-    def volume(self) -> VolumeId | None:
-        """Return the volume of the VM's largest changes."""
-        if self.vm.disks:
-            return max(self.vm.disks, key=lambda disk: disk.file_bytes).volume
-        return None
-
-    def place_in(self, cluster: Cluster) -> StoragePlace:
-        """Return the place of the VM's largest changes."""
-        if self.vm.disks:
-            return StoragePlace.of(cluster, max(self.vm.disks, key=lambda disk: disk.file_bytes))
-        return StoragePlace()
+    place: StoragePlace
+    """That of the VM's largest changes."""
 
     @property
     def requests(self) -> list[Request]:
@@ -118,7 +108,9 @@ def space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     paused = [vm for vm in cluster.vms.values() if vm.lacks_room]
     for volume in cluster.volumes.values():
         evidence.pause()
-        if finding := _volume_space_finding(cluster, volume, [old for old in old_sets if old.volume == volume.id]):
+        if finding := _volume_space_finding(
+            cluster, volume, [old for old in old_sets if old.place.volume == volume.id]
+        ):
             yield finding
         yield from _left_paused_findings(cluster, StoragePlace(volume.id), of_volume(volume), paused)
     for drive in cluster.node_drives.values():
@@ -148,17 +140,16 @@ def _volume_space_finding(
 ) -> HealthFinding | None:
     """Return the finding on a volume's space, with a fix that makes room for its growth."""
     growth = past_use_of(cluster, volume).trend
+    rise = growth.rise if growth else None
     free_bytes = max(0, room_bytes(cluster, volume))
     finding = full_volume(cluster, volume)
     if finding is None:
-        if growth and growth.rise:
-            return _rising_volume_finding(volume, growth.rise, free_bytes)
-        return None
+        return _rising_volume_finding(volume, rise, free_bytes) if rise else None
     growth_bytes = growth.gain(WARNING_DAYS + 1) if growth else 0.0
-    if growth is not None and growth.rise is not None and growth.rise.is_pace:
+    if rise and rise.is_pace:
         growth_bytes = min(growth_bytes, free_bytes + RISE_SHARE * volume.size_bytes)
     fix = _free_space_fix(cluster, volume, old_sets, round(growth_bytes))
-    if growth is not None and growth.rise is not None:
+    if rise:
         fix = replace(fix, advice=f"{_FIND_CAUSE} This only buys time: {fix.advice}")
     details = list(finding.details)
     if old_sets:
@@ -351,6 +342,7 @@ def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldC
     )
     if not old:
         return None
+    largest_disk = max(vm.disks, key=lambda disk: disk.file_bytes, default=None)
     mergings = [merging_of(vm, checkpoint) for checkpoint in old]
     return _OldCheckpoints(
         vm,
@@ -359,6 +351,7 @@ def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldC
         size_bytes=sum(sizes[checkpoint.id] + checkpoint.memory_bytes for checkpoint in old),
         freed_bytes=sum(merging.freed_bytes for merging in mergings),
         needed_bytes=sum(sum(merging.growth().values()) for merging in mergings),
+        place=StoragePlace.of(evidence.cluster, largest_disk) if largest_disk else StoragePlace(),
     )
 
 
@@ -367,11 +360,11 @@ def _old_checkpoints_finding(
 ) -> HealthFinding:
     vm = old.vm
     count = len(old.checkpoints)
-    volume = None if old.volume is None else cluster.volumes[old.volume]
+    place = old.place
+    volume = None if place.volume is None else cluster.volumes[place.volume]
     backup_count = sum(checkpoint.purpose is CheckpointPurpose.BACKUP for checkpoint in old.checkpoints)
     consequence = _space_taken_clause(old, volume)
     moves: list[MoveStorage] | None = []  # None: moving VMs away can't make enough room.
-    place = old.place_in(cluster)
     free_bytes = room_limit(cluster, place) if place.is_booked else None
     lacks_room_to_merge = free_bytes is not None and old.needed_bytes > free_bytes
     if free_bytes is not None and lacks_room_to_merge:
@@ -457,12 +450,12 @@ def _unmerged_findings(cluster: Cluster, vm: VirtualMachine) -> Iterator[HealthF
     why = why_pending(cluster, vm)
     if why is not None and why.code != "branches":
         merge = offered(cluster, "Merge", "Merge the files.", [MergeSnapshots(vm.id)])
-        yield HealthFinding(
-            key_of("old-checkpoint", vm.name),
+        yield on_vm(
+            "old-checkpoint",
+            vm,
             WARNING if why.code == "no-room" else INFO,
             f"A deleted {in_terms_of(cluster.profile, 'snapshot')} of {vm.name} isn't merged",
             why.message,
-            (of_vm(vm),),
-            merge if merge.requests else HealthFix(why.remedy),
-            vms_affected=1,
+            merge if merge.requests else why.remedy,
+            Urgency.SOMEDAY,
         )

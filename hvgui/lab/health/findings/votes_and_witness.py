@@ -32,7 +32,6 @@ _OWN_WITNESS_HINT = "or choose your own under Configure Cluster Quorum Settings"
 def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     """Return the findings on quorum. If nodes are missing, their findings tell what a further failure does."""
     cluster = evidence.cluster
-    objects = (of_cluster(evidence.cluster),)
     count = len(members(cluster))
     running = sum(vm.is_running for vm in cluster.vms.values())
     if count == 1 and source_of(cluster, Topic.NODES).is_known:
@@ -40,7 +39,7 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     if count < 2 or not quorum_status(cluster).active:
         return
     stopping = [] if evidence.absent else evidence.without_quorum
-    if finding := no_witness(cluster, stopping, are_nodes_absent=bool(evidence.absent)):
+    if finding := no_witness(cluster, stopping):
         fix = finding.fix if finding.is_gap else witness_fix(cluster)
         yield replace(finding, fix=fix, vms_affected=running)
     elif stopping and evidence.without_quorum != [witness_node(cluster)]:
@@ -51,7 +50,7 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             CRITICAL,
             title,
             cluster_stops_text(cluster, stopping),
-            objects,
+            (of_cluster(cluster),),
             fix,
             Urgency.ON_FAILURE,
             running,

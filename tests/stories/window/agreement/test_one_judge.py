@@ -155,6 +155,16 @@ def test_places_agree_on_moves_and_drains(qtbot, furnished, morning, tmp_path, c
     assert (drain["Drain"].color is Rating.GOOD) is (morning in ("harbor", "not clustered"))
 
 
+@pytest.mark.parametrize("morning", ["harbor", "unread node", "wharf"])
+def test_places_mark_the_time_of_the_same_drains(morning, tmp_path):
+    lab = Lab.load(inventory_file(morning, tmp_path))
+    cluster = lab.world.cluster
+    outcome = lab.what_if().of_nodes(WhatIfKind.DRAIN, (lab.nodes["HV4"].id,))
+    (in_report,) = trial_rows(cluster, [outcome])
+    times = (case_brief(outcome, cluster).figures[0].value, what_if_row(cluster, outcome)[5], in_report.cells[5])
+    assert {time.endswith("(assumed)") for time in times} == {morning != "harbor"}
+
+
 def test_new_warning_of_a_check_reaches_every_place(
     qtbot, furnished, forecasts_in_this_process, monkeypatch, tmp_path, capsys
 ):
@@ -203,6 +213,10 @@ def test_places_agree_on_a_failure(morning, tmp_path):
         if "nothing prevents" in failure.brief.text:
             assert Rating.GOOD not in (what_if.rating, health.cards[0].rating)
             assert all(risk.text in what_if.text for risk in outcome.harm.risks)
+        # The color is that of the verdict here, and of the job in a forecast. Both name the same faults.
+        forecast = lab.forecast("crash-node", node=cluster.nodes[outcome.case.nodes[0]].name)
+        assert forecast.harm.risks == outcome.harm.risks
+        assert all(risk.text in what_if.text and risk.text in forecast.brief.text for risk in outcome.harm.risks)
         for vm in failure.offline:
             assert cluster.vms[vm].name in in_health
     # The overview, Validate, Capacity and the others answer whether the remaining nodes can take over.

@@ -19,8 +19,7 @@ from hvgui.cluster.results.what_if import VmFate, WhatIfKind, WhatIfOutcome, Wha
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
-from hvgui.exchange.reports.what_if_report import fate_sentences, repair_text
-from hvgui.gui.features.health.what_if.cases import case_clause
+from hvgui.exchange.reports.what_if_report import case_clause, fate_sentences, repair_text
 from hvgui.gui.features.health.what_if.figures import case_figures
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import counted, tr
@@ -60,12 +59,10 @@ def badness_of(outcome: WhatIfOutcome) -> tuple[float, ...]:
 
 def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
     """Return those of the overloaded nodes whose processors aren't the problem."""
-    busy = {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.PROCESSORS}
-    if outcome.verdict is not None:
-        overload = outcome.verdict.reason(ReasonCode.OVERLOADED, ReasonCode.PROCESSORS_SHORT)
-        if overload is not None:
-            busy.update(overload.nodes)
-    return {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.MEMORY} - busy
+    busy = outcome.nodes_short_of(Aspect.PROCESSORS)
+    if outcome.verdict and (overload := outcome.verdict.reason(ReasonCode.OVERLOADED, ReasonCode.PROCESSORS_SHORT)):
+        busy.update(overload.nodes)
+    return outcome.nodes_short_of(Aspect.MEMORY) - busy
 
 
 def case_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | None = None) -> Brief:
@@ -174,7 +171,7 @@ def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
         return _about_vms(cluster, outcome.left_behind, singular, plural)
     if not outcome.has_room_for_repair:
         return tr("all volumes stay online, but there is no room to rebuild the drive")
-    troubled = {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.PROCESSORS}
+    troubled = outcome.nodes_short_of(Aspect.PROCESSORS)
     if nodes := [node for node in outcome.overloaded if node in troubled]:
         return _are_overloaded(cluster, nodes)
     if outcome.troubles:
@@ -257,7 +254,7 @@ def _troubles(outcome: WhatIfOutcome) -> Iterator[Remark]:
     if not outcome.is_survived:
         return
     for aspect in Aspect:
-        troubles = [trouble for trouble in outcome.troubles if trouble.aspect is aspect]
+        troubles = outcome.troubles_about(aspect)
         is_in_verdict = outcome.verdict is not None and aspect in _COVERED_BY_VERDICT
         if is_in_verdict or not troubles:
             continue

@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome
-from hvgui.gui.features.health.what_if.cases import case_title
+from hvgui.exchange.reports.what_if_report import title_of
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import with_name
@@ -33,7 +33,7 @@ class CaseBox(ChoiceBox[WhatIfCase | None]):
 
     def show_cases(self, cases: Sequence[WhatIfCase], cluster: Cluster) -> None:
         """List cases without results."""
-        self.offer(tuple(Choice(case, case_title(case, cluster)) for case in cases))
+        self.offer(tuple(Choice(case, title_of(case, cluster)) for case in cases))
         if cases:
             longest = max(len(choice.title) for choice in self.choices)
             self.setMinimumContentsLength(min(_MAX_LETTERS, max(_MIN_LETTERS, longest)))

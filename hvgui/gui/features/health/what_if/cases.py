@@ -7,14 +7,11 @@ import enum
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.fault_domains import places
-from hvgui.cluster.rules.storage.pool_health import drive_name
-from hvgui.cluster.values.names import list_names
 from hvgui.gui.model.objects import Ref, drive_ref, node_ref, place_ref
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.lab.what_if.analysis import crashes_of, drive_cases, fault_domain_cases, up_nodes
 from hvgui.requests.core.problems import capitalized
-from hvgui.requests.core.request import node_name
 from hvgui.requests.verdicts.failures import place_failure
 
 
@@ -84,24 +81,3 @@ def failing_objects(case: WhatIfCase, cluster: Cluster) -> tuple[Ref, ...]:
     if case.kind.is_loss:
         refs += map(node_ref, case.nodes)
     return tuple(refs)
-
-
-def case_clause(case: WhatIfCase, cluster: Cluster) -> str:
-    """Return what follows "If": `NODE1 and NODE2 fail`, or `the site North fails`."""
-    if case.kind is WhatIfKind.LOAD:
-        return tr("the load rises by {percent} %", percent=round((case.load_factor - 1.0) * 100))
-    if case.kind is WhatIfKind.DRAIN:
-        return tr("{node} is drained", node=node_name(cluster, case.nodes[0]))
-    if case.kind.is_place and case.failure is not None:
-        return tr("the {kind} {name} fails", kind=case.failure.place_kind, name=case.place)
-    names = [node_name(cluster, node) for node in case.nodes if case.kind.is_loss]
-    if case.drive is not None:
-        names.append(drive_name(cluster, case.drive))
-    return tr("{names} fails" if len(names) == 1 else "{names} fail", names=list_names(names))
-
-
-def case_title(case: WhatIfCase, cluster: Cluster) -> str:
-    """Return the same to stand alone. The name of a node keeps its spelling."""
-    clause = case_clause(case, cluster)
-    begins_with_node = case.kind in (WhatIfKind.CRASH, WhatIfKind.NODE_AND_DRIVE, WhatIfKind.DRAIN)
-    return clause if begins_with_node else capitalized(clause)

@@ -14,12 +14,11 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.what_if import WhatIfReport
 from hvgui.exchange.files.atomic_write import write_text_atomically
-from hvgui.exchange.reports.what_if_report import what_if_html
+from hvgui.exchange.reports.what_if_report import title_of, what_if_html
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.cards.panels import page_color
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.health.what_if.answer import case_sentence
-from hvgui.gui.features.health.what_if.cases import case_title
 from hvgui.gui.features.health.what_if.run import StudyRun
 from hvgui.gui.graphs.export import save_painting
 from hvgui.gui.model.labels.validation import view_report
@@ -35,7 +34,7 @@ from hvgui.requests.core.request import node_name
 
 _PICTURE_GAP = 8
 _FIELDS: Fields = {
-    "case": lambda cluster, outcome: case_title(outcome.case, cluster),
+    "case": lambda cluster, outcome: title_of(outcome.case, cluster),
     "outcome": lambda _, outcome: outcome.value.value,
     "stay_down": lambda _, outcome: str(len(outcome.offline)),
     "longest_down_seconds": lambda _, outcome: f"{outcome.longest_down_seconds:.6g}",

@@ -12,14 +12,13 @@ from itertools import islice
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
-from hvgui.cluster.rules.knowledge.figures import vms_with_stand_in
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.reports.what_if_report import has_assumed_figures
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.pool_checks import rounded
@@ -34,17 +33,10 @@ def case_figures(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -> tu
     if outcome.refused:
         return ()
     figures = islice((*_harm(outcome, rating), *_course(outcome)), _FIGURES_OF_A_CASE)
+    is_assumed = has_assumed_figures(outcome, cluster)
     if rating is Rating.UNKNOWN:
-        is_assumed = _lacks_facts(outcome)
         return tuple(Figure(marked(figure.value, is_assumed), figure.label) for figure in figures)
-    # A known fault gives the answer its color, but makes no figure more certain.
-    is_assumed = not vms_with_stand_in(cluster, Input.VM_MEMORY).isdisjoint(fate.vm for fate in outcome.fates)
     return tuple(replace(figure, value=marked(figure.value, is_assumed)) for figure in figures)
-
-
-def _lacks_facts(outcome: WhatIfOutcome) -> bool:
-    reasons = () if outcome.verdict is None else outcome.verdict.reasons
-    return bool(outcome.doubt) or any(reason.gap is not None for reason in reasons)
 
 
 def tally_figure(values: Counter[VerdictValue]) -> Figure:
