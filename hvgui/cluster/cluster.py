@@ -93,7 +93,7 @@ _LIVE_MIGRATION = TaskKind.LIVE_MIGRATION
 _RUNNING = TaskState.RUNNING
 _WAITING_FOR_MEMORY = Phase.WAITING_FOR_MEMORY
 _ACCESS_TO_VOLUME = attrgetter("lun", "coordinator", "state", "moving_to", "share")
-_CLAIM = attrgetter("owner", "state", "vcpus", "scheduling")
+_CLAIM = attrgetter("owner", "state.holds_memory", "vcpus", "scheduling")
 _FIRST_REVISIONS = count(step=2**40)
 """Each cluster counts in a range of its own, so that a cache also notices when the whole cluster is replaced."""
 _StoragePlaceKey = tuple[bool, int]
@@ -106,11 +106,8 @@ _Result = TypeVar("_Result")
 class Occupancy(NamedTuple):
     """What some VMs take of a node's limits."""
 
-    vm_count: int = 0
-    vcpus: int = 0
-
-
-_VACANT = Occupancy()
+    vm_count: int
+    vcpus: int
 
 
 class Cluster:
@@ -120,7 +117,7 @@ class Cluster:
         *ClusterRecord.__struct_fields__,
         "_assigned_on",
         "_changed",
-        "_claimed_on",
+        "_coming_to",
         "_copies",
         "_crowd_on",
         "_enabled_now",
@@ -216,8 +213,9 @@ class Cluster:
         self._holding_on: dict[NodeId, int] = {}
         """How many VMs hold memory on each node."""
         self._vcpus_on: dict[NodeId, int] = {}
-        self._occupied_on: dict[NodeId, Occupancy] = {}
-        self._claimed_on: dict[NodeId, Occupancy] = {}
+        self._occupied_on: dict[NodeId, tuple[int, int]] = {}
+        self._coming_to: dict[NodeId, tuple[int, int]] = {}
+        """Both have the fields of `Occupancy`. Plain tuples are quicker to make, which every move does."""
         self._reserved_percent_on: dict[NodeId, int] = {}
         self._vms_by_class: dict[str, frozenset[VmId]] = {}
         self._tasks_of: dict[VmId, list[Task]] = {}
@@ -517,12 +515,16 @@ class Cluster:
             return
         if vm.state.holds_memory:
             _occupy(self._occupied_on, vm.owner, vm, sign)
-        nodes = self.nodes_claimed_by(vm)
-        for node in nodes:
-            _occupy(self._claimed_on, node, vm, sign)
-        if percent := sign * vm.vcpus * vm.scheduling.reserve_percent:
-            for node in set(nodes):
-                self._reserved_percent_on[node] = self.reserved_percent_on(node) + percent
+        for task in self._tasks_of.get(vm.id, ()):
+            if task.reserved_bytes:
+                _occupy(self._coming_to, task.target, vm, sign)
+        if vm.scheduling.reserve_percent:
+            self._count_reserve(vm, sign)
+
+    def _count_reserve(self, vm: VirtualMachine, sign: int) -> None:
+        percent = sign * vm.vcpus * vm.scheduling.reserve_percent
+        for node in self.nodes_claimed_by(vm):
+            self._reserved_percent_on[node] = self.reserved_percent_on(node) + percent
 
     def _count_classes(self, vm: VirtualMachine | None, sign: int) -> None:
         if vm is not None:
@@ -539,7 +541,7 @@ class Cluster:
             self._waiting_for_memory.pop(task.id, None)
         if before is None:
             self._count_task(task, +1)
-        elif before.source != task.source or before.target != task.target:
+        elif before.source != task.source or before.target != task.target or before.vm != task.vm:
             self._count_task(before, -1)
             self._count_task(task, +1)
         else:
@@ -568,14 +570,19 @@ class Cluster:
             self._tasks_on[task.target].pop(task.id, None)
 
     def _count_task_of_vm(self, task: Task, sign: int) -> None:
-        claimant = self.vms.get(task.vm) if task.reserved_bytes else None
-        self._count_claims(claimant, -1)
-        tasks = [other for other in self._tasks_of.pop(task.vm, ()) if other.id != task.id]
+        vm = self.vms.get(task.vm) if task.reserved_bytes else None
+        if vm is not None:
+            _occupy(self._coming_to, task.target, vm, sign)
+        reserving = vm if vm is not None and vm.scheduling.reserve_percent else None
+        if reserving:
+            self._count_reserve(reserving, -1)
+        tasks = self._tasks_of.pop(task.vm, ())
         if sign > 0:
-            tasks.append(task)
-        if tasks:
-            self._tasks_of[task.vm] = tasks
-        self._count_claims(claimant, +1)
+            self._tasks_of[task.vm] = [*tasks, task]
+        elif len(tasks) > 1:
+            self._tasks_of[task.vm] = [other for other in tasks if other.id != task.id]
+        if reserving:
+            self._count_reserve(reserving, +1)
 
     def _count_live_migration(self, task: Task, sign: int) -> None:
         if task.kind is _LIVE_MIGRATION and task.state is _RUNNING:
@@ -710,21 +717,23 @@ class Cluster:
 
     def occupied_on(self, node: NodeId) -> Occupancy:
         """Return the sums of the VMs whose state holds memory on a node."""
-        return self._occupied_on.get(node, _VACANT)
+        return Occupancy(*self._occupied_on.get(node, (0, 0)))
 
     def claimed_on(self, node: NodeId) -> Occupancy:
         """Return `occupied_on` together with the VMs for which a task has reserved memory there."""
-        return self._claimed_on.get(node, _VACANT)
+        guests = self.occupied_on(node)
+        vm_count, vcpus = self._coming_to.get(node, (0, 0))
+        return Occupancy(guests.vm_count + vm_count, guests.vcpus + vcpus)
 
     def reserved_percent_on(self, node: NodeId) -> int:
         """Return what the VMs of `claimed_on` reserve, each once, in percent of one logical processor."""
         return self._reserved_percent_on.get(node, 0)
 
-    def nodes_claimed_by(self, vm: VirtualMachine) -> list[NodeId]:
-        """Return the nodes in whose `claimed_on` a VM counts, once for each time."""
-        nodes = [task.target for task in self._tasks_of.get(vm.id, ()) if task.reserved_bytes]
+    def nodes_claimed_by(self, vm: VirtualMachine) -> set[NodeId]:
+        """Return the nodes in whose `claimed_on` a VM counts."""
+        nodes = {task.target for task in self._tasks_of.get(vm.id, ()) if task.reserved_bytes}
         if vm.state.holds_memory:
-            nodes.append(vm.owner)
+            nodes.add(vm.owner)
         return nodes
 
     def is_on_or_bound_for(self, vm: VmId, node: NodeId) -> bool:
@@ -812,9 +821,9 @@ class Cluster:
         return disk_bytes
 
 
-def _occupy(sums: dict[NodeId, Occupancy], node: NodeId, vm: VirtualMachine, sign: int) -> None:
-    vm_count, vcpus = sums.get(node, _VACANT)
-    sums[node] = Occupancy(vm_count + sign, vcpus + sign * vm.vcpus)
+def _occupy(sums: dict[NodeId, tuple[int, int]], node: NodeId, vm: VirtualMachine, sign: int) -> None:
+    vm_count, vcpus = sums.get(node, (0, 0))
+    sums[node] = (vm_count + sign, vcpus + sign * vm.vcpus)
 
 
 def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:

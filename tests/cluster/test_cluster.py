@@ -24,6 +24,7 @@ moves = st.lists(
         st.tuples(st.just("own"), st.integers(0, 4), st.integers(0, 2)),
         st.tuples(st.just("assign"), st.integers(0, 4), st.integers(0, 8)),
         st.tuples(st.just("task"), st.integers(0, 4), st.integers(0, 2)),
+        st.tuples(st.just("second task"), st.integers(0, 4), st.integers(0, 2)),
         st.tuples(st.just("release"), st.integers(0, 4), st.just(0)),
         st.tuples(st.just("stop"), st.integers(0, 4), st.integers(0, 1)),
         st.tuples(st.just("configure"), st.integers(0, 4), st.integers(1, 3)),
@@ -63,6 +64,8 @@ def _act(cluster: Cluster, action: tuple[str, int, int]) -> None:
         cluster.put(msgspec.structs.replace(vm, vcpus=value, scheduling=scheduling, anti_affinity=(str(value),)))
     elif what == "release" and TaskId(number) in cluster.tasks:
         cluster.put(msgspec.structs.replace(cluster.tasks[TaskId(number)], reserved_bytes=0))
+    elif what == "second task":
+        cluster.put(msgspec.structs.replace(_task(number, value), id=TaskId(len(VMS) + number)))
     elif what == "task":
         cluster.put(_task(number, value))
     elif what == "end" and TaskId(number) in cluster.tasks:
