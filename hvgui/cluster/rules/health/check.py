@@ -164,4 +164,4 @@ class HealthCheck(NamedTuple):
 
 
 cluster_check = partial(HealthCheck, needs_cluster=True)
-"""Returns a check for a condition that only a failover cluster can have."""
+"""Returns a check for something that only a failover cluster can have."""
