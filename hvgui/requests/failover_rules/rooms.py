@@ -21,6 +21,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.storage.storage_access import is_open_to_all
 from hvgui.cluster.rules.vms.dynamic_memory import can_release_memory, reclaimable_bytes
+from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.requests.checks.host_needs import needs_key
 from hvgui.requests.checks.migration_checks import storage_problems
@@ -45,6 +46,8 @@ _GENERAL_CODES = frozenset(
     }
 )
 """The refusals that also hold for every later VM of the same `_refusal_key`."""
+_PASSING_CODES = _GENERAL_CODES | {RefusalCode.TOO_MANY_VCPUS, RefusalCode.NO_SWITCH}
+"""These only hold until a node's memory changes, because a lack of memory would be named before one of processors."""
 
 
 class PlainRooms:
@@ -142,6 +145,7 @@ class Rooms(PlainRooms):
         # These change when a VM is placed.
         self._free_bytes: dict[NodeId, int] = {}
         self._rankings: dict[tuple[frozenset[NodeId], Sites], list[NodeId]] = {}
+        self._passing_refusals: dict[Hashable, Refusals] = {}
         # These change when VMs begin to be saved.
         self._reclaimable_bytes: dict[NodeId, int] = {}
         self._refusals: dict[Hashable, Refusals] = {}
@@ -152,8 +156,10 @@ class Rooms(PlainRooms):
     def reread(self, node: NodeId) -> None:
         self._free_bytes.pop(node, None)
         self._rankings.clear()
+        self._passing_refusals.clear()
 
     def reread_reclaimable(self, node: NodeId) -> None:
+        self._passing_refusals.clear()
         # A refusal stays true when less can be released, but it also says whether anything can.
         if self._reclaimable_bytes.pop(node, None) and self._refusals and not can_release_memory(self._cluster, node):
             self._refusals.clear()
@@ -171,6 +177,7 @@ class Rooms(PlainRooms):
     def hold(self, held_bytes: Mapping[NodeId, int]) -> None:
         if self._refusals and any(held_bytes.get(node, 0) < before for node, before in self._held_bytes.items()):
             self._refusals.clear()
+        self._passing_refusals.clear()
         super().hold(held_bytes)
 
     def may_outrank(self, priority: Priority) -> bool:
@@ -211,7 +218,7 @@ class Rooms(PlainRooms):
     def search_unless_known(
         self, group: Sequence[VirtualMachine], search: Callable[[], NodeId | Refusals], /
     ) -> NodeId | Refusals:
-        if self._refusals and (known := self.known_refusals(group)) is not None:
+        if (self._refusals or self._passing_refusals) and (known := self.known_refusals(group)) is not None:
             return known
         node_or_refusals = search()
         if isinstance(node_or_refusals, Refusals):
@@ -220,13 +227,18 @@ class Rooms(PlainRooms):
 
     def known_refusals(self, group: Sequence[VirtualMachine]) -> Refusals | None:
         """Return why no node could host a single VM like this one earlier in the round, or None."""
-        return self._refusals.get(self._refusal_key(group))
+        key = self._refusal_key(group)
+        return self._refusals.get(key) or self._passing_refusals.get((key, _processor_key(group[0])))
 
     def remember_refusals(self, group: Sequence[VirtualMachine], reasons: Refusals) -> None:
         """Note that no node can host a single VM, if the reasons also apply to VMs like it."""
         key = self._refusal_key(group)
-        if key is not None and reasons.codes <= _GENERAL_CODES:
+        if key is None:
+            return
+        if reasons.codes <= _GENERAL_CODES:
             self._refusals[key] = reasons
+        elif reasons.codes <= _PASSING_CODES:
+            self._passing_refusals[key, _processor_key(group[0])] = reasons
 
     def _refusal_key(self, group: Sequence[VirtualMachine]) -> Hashable:
         """Return a cache key: all that the checks up to that of memory read of a VM. None: it can't be cached."""
@@ -246,3 +258,8 @@ class Rooms(PlainRooms):
     @cached_property
     def _fewest_processors(self) -> int:
         return min(map(self._cluster.logical_processors_of, self._cluster.nodes))
+
+
+def _processor_key(vm: VirtualMachine) -> Hashable:
+    """Return what the limit of a node's virtual processors reads of a VM. On 2008 R2, it depends on the guests."""
+    return vm.vcpus, system_of(vm.guest).name

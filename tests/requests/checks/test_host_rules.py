@@ -85,6 +85,25 @@ def test_batch_placement_matches_single_placement() -> None:
                 rooms.reread(vm.owner)
 
 
+def test_lack_of_processors_is_worked_out_once_until_another_vm_is_placed() -> None:
+    """The failover tries all waiting VMs after each start, so a search for each would be quadratic."""
+    profile = PROFILES["2022"]
+    profile = replace(profile, limits=replace(profile.limits, vcpus_per_node=3))
+    running = small_vm(0)
+    first, second = (small_vm(number, state=VmState.CRITICAL, gigabytes=16) for number in (1, 2))
+    small = replace(small_vm(3, state=VmState.CRITICAL, gigabytes=16), vcpus=1)
+    cluster = Cluster(small_record((running, first, second, small), nodes=1, profile=profile))
+    rooms = Rooms(cluster)
+    refusals = place(cluster, (first,), (), rooms).reason.refusals
+    assert refusals.codes == {RefusalCode.TOO_MANY_VCPUS}
+    assert place(cluster, (second,), (), rooms).reason.refusals is refusals
+
+    assert place(cluster, (small,), (), rooms).node == running.owner
+    cluster.put(replace(small, state=VmState.STARTING, assigned_bytes=small.memory_bytes))
+    rooms.reread(running.owner)
+    assert place(cluster, (second,), (), rooms).reason.refusals.codes == {RefusalCode.MEMORY}
+
+
 def test_a_vm_without_its_disks_is_not_told_the_reason_of_a_vm_like_it() -> None:
     large, cut_off = (small_vm(number, state=VmState.CRITICAL, gigabytes=64) for number in range(2))
     cut_off = replace(cut_off, disks=(replace(cut_off.disks[0], volume=None, lun=LunId(1)),))
