@@ -318,6 +318,8 @@ class DetailsPane(QWidget):
         if self.tabs.isAncestorOf(self.window().focusWidget()):
             self.setFocus()  # Qt would pass the focus on to More, which Space would then open.
         self.tabs.blockSignals(True)
+        # Hiding the bar above the last tab would resize that tab, which may lay out thousands of tiles for nothing.
+        self.tabs.setTabBarAutoHide(self.tabs.count() == 1)
         # The current tab goes last. Otherwise Qt would show each of the others in its place.
         current = self.tabs.currentIndex()
         for number in reversed(range(self.tabs.count())):
@@ -332,6 +334,7 @@ class DetailsPane(QWidget):
             model.set_shown(False)
         for tab, title in self._tabs_of(self._page):
             self.tabs.addTab(tab, title)
+        self.tabs.setTabBarAutoHide(True)
         # A single tab has no titles. Tab would stop at them all the same, and never get past.
         self.tabs.setFocusPolicy(Qt.FocusPolicy.TabFocus if self.tabs.count() > 1 else Qt.FocusPolicy.NoFocus)
         wanted_tab = remembered_text(f"details/tab/{self._ref.kind.name}")

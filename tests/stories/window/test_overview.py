@@ -248,3 +248,11 @@ def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: py
         QApplication.processEvents()
     assert len(turns) == before
     story.run_until(lambda: not cluster_of(story.app).tasks)
+
+
+def test_leaving_the_overview_does_not_lay_out_its_cards_again(story: Story) -> None:
+    """With thousands of tiles, that would hold up the click."""
+    placed = story.cards.placed
+    story.app.window.panes.reveal(Ref(Kind.SERVICES))
+    assert not story.cards.isVisible()
+    assert story.cards.placed is placed
