@@ -33,6 +33,7 @@ class OverviewScene(Scene):
         """Record the scene and write the file."""
         self._frames: list[tuple[float, QImage]] = []
         panes, bridge = self.open_sample("medium-business-4")
+        panes.details.open_tab("overview")  # The window remembers the tab of an earlier scene.
         bridge.session.set_speed(20.0)
         bridge.session.play()
         self._wait(lambda: bridge.time_ns > 120_000_000_000)  # so that the graphs have some history
