@@ -39,6 +39,7 @@ from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.shell.application import Application, prepare
+from hvgui.gui.style.settings import settings
 from hvgui.lab.running.session import Session
 from hvgui.requests.capacity_options import NodesOption
 
@@ -228,6 +229,7 @@ def main() -> int:
         try:
             for scene in SCENES:
                 if set(options.pictures or known) & set(scene.PICTURES):
+                    settings().clear()  # A scene mustn't get the tabs and sizes that another has left.
                     scene(app, into, Path(folder)).play()
                     for name in scene.PICTURES:
                         print(f"{name}.png: {(into / f'{name}.png').stat().st_size / 1000:.0f} KB", flush=True)

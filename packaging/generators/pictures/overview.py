@@ -13,7 +13,7 @@ from PySide6.QtCore import QPoint, QPointF, Qt
 from PySide6.QtGui import QDragEnterEvent, QDragMoveEvent, QDropEvent, QImage
 from PySide6.QtWidgets import QApplication
 
-from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.tables.tree_model import vms_as_mime
 from pictures.png import write_png
 from pictures.scene import Scene
@@ -33,7 +33,7 @@ class OverviewScene(Scene):
         """Record the scene and write the file."""
         self._frames: list[tuple[float, QImage]] = []
         panes, bridge = self.open_sample("medium-business-4")
-        panes.details.open_tab("overview")  # The window remembers the tab of an earlier scene.
+        panes.reveal(Ref(Kind.CLUSTER))  # An earlier scene may have selected a node of this sample.
         bridge.session.set_speed(20.0)
         bridge.session.play()
         self._wait(lambda: bridge.time_ns > 120_000_000_000)  # so that the graphs have some history
