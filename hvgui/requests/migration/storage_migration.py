@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.live_migration import storage_migration_limit
-from hvgui.cluster.rules.storage.file_users import disk_files, other_users
+from hvgui.cluster.rules.storage.file_users import disk_files, vms_by_attached_path
 from hvgui.cluster.rules.storage.new_files import new_folder
 from hvgui.cluster.rules.storage.storage_access import disk_access, others_with
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, writing_in
@@ -335,9 +335,10 @@ def _shared_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Prob
     for disk in vm.disks:
         if not disk.path or disk.volume is None:
             continue
-        for other in other_users(cluster, (None, disk.path), vm.id):
-            if any(theirs.path.lower() == disk.path.lower() for theirs in other.disks):
-                text = f"Can't move the storage of {vm.name} because {other.name} shares its disk {disk.name}."
+        for other in vms_by_attached_path(cluster, disk.volume).get(disk.path.lower(), ()):
+            if other != vm.id and other in cluster.vms:
+                name = cluster.vms[other].name
+                text = f"Can't move the storage of {vm.name} because {name} shares its disk {disk.name}."
                 yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
                 return
 

@@ -17,7 +17,7 @@ from hvgui.cluster.cluster import Cluster, remembered_until
 from hvgui.cluster.records.protection import VmProtection
 from hvgui.cluster.records.storage import DiskKey, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import VmId, VolumeId
 
 _VOLUME_THROUGH_SHARE = re.compile(r"^\\\\[^\\]+\\([a-z])\$(?=\\clusterstorage\\)")
 """The administrative share of any node leads to the same Cluster Shared Volumes."""
@@ -33,6 +33,16 @@ def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[Virtua
     users = [user for user in users if path in _needed_paths(user)]
     # On another node, the path of a local file means another file.
     return tuple(user for user in users if node in (None, user.owner))
+
+
+@remembered_until("disk_changes")
+def vms_by_attached_path(cluster: Cluster, volume: VolumeId) -> dict[str, list[VmId]]:
+    """Return the VMs of a volume by the lowercase paths of their disks. Unlike `other_users`, it's quick at first."""
+    by_path: dict[str, list[VmId]] = {}
+    for vm in cluster.vms_on_volume(volume):
+        for disk in cluster.vms[vm].disks:
+            by_path.setdefault(disk.path.lower(), []).append(vm)
+    return by_path
 
 
 def vms_built_on(cluster: Cluster, path: str) -> list[VirtualMachine]:
