@@ -217,6 +217,8 @@ def has_assumed_figures(outcome: WhatIfOutcome, cluster: Cluster) -> bool:
         reasons = () if outcome.verdict is None else outcome.verdict.reasons
         return bool(outcome.doubt) or any(reason.gap is not None for reason in reasons)
     # A known fault gives the answer its color, but makes no figure more certain.
+    if outcome.case.kind is WhatIfKind.DRAIN and outcome.doubt:
+        return True
     return not vms_with_stand_in(cluster, Input.VM_MEMORY).isdisjoint(fate.vm for fate in outcome.fates)
 
 

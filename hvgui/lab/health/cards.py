@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import PATH_STATES, FactGap, Question, Topic
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.results.harm import HarmKind
 from hvgui.cluster.results.maintenance_plan import FindingKind
@@ -243,7 +244,10 @@ def _worst_of_night(evidence: HealthEvidence, tried: Tried) -> tuple[Rating, str
         worst_kind = harm.vms[0].kind
         are = "may be" if worst_kind is HarmKind.POSSIBLE_BLACKOUT else plural(len(vms), "is", "are")
         answer = f"{some_vms(cluster, vms)} {are} interrupted"
-        return harm.rating, marked(answer, is_assumed and worst_kind is not HarmKind.STOP)
+        if worst_kind is HarmKind.STOP:
+            # VMs stop if they find no room, however long migrations take.
+            is_assumed = rests_on_stand_in(cluster, None, Input.NODE_MEMORY)
+        return harm.rating, marked(answer, is_assumed)
     troubles = likely_troubles(tried.findings)
     if not troubles:
         return Rating.UNKNOWN if is_assumed else Rating.GOOD, marked("No VM is interrupted", is_assumed)

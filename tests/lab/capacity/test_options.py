@@ -15,6 +15,7 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world
@@ -229,11 +230,13 @@ def test_patch_night_is_unknown_where_the_card_of_health_is(unread: str, tmp_pat
     read.pop(unread, None)
     world = Lab(imported(read, tmp_path).record).world
     card = next(card for card in check_health(world).cards if card.key == "patch-night")
-    assert (card.answer == "Unknown") == (unread in ("sharedVolumes", "hosts"))
+    # With assumed node memory, VMs find no room. The card then says so as the plan does, with the mark.
+    is_unknown = card.answer in ("Unknown", marked("VM1 and VM0 are interrupted"))
+    assert is_unknown == (unread in ("sharedVolumes", "hosts"))
     for option in capacity_options(world, QUESTION):
         if not option.refused:
-            assert (option.night_seconds is None) == (card.answer == "Unknown")
-            assert any(card.detail[1:] in note for note in option.notes) == (card.answer == "Unknown")
+            assert (option.night_seconds is None) == is_unknown
+            assert any(card.detail[1:] in note for note in option.notes) == is_unknown
 
 
 def test_stage_that_ends_with_the_wait_for_a_group_set_ends_in_that_second() -> None:

@@ -132,9 +132,10 @@ def _outcome(job: DrainJob, preview: Preview, moves: Sequence[VmMove]) -> Brief:
     if job.goal is Goal.FAIL_BACK and not job.backend.is_simulated and not were_drains_seen:
         return Brief(tr("The cluster knows which VMs were drained from {nodes}, but no poll does.", nodes=nodes))
     time = whole_time(preview.duration_seconds, preview.time_range)
-    unread = vms_with_stand_in(job.cluster, Input.VM_MEMORY)
-    if preview.time_range is None and any(move.is_ahead and move.vm in unread for move in moves):
-        time = replace(time, value=marked(time.value))  # A range has its own mark.
+    ahead = [move.vm for move in moves if move.is_ahead]
+    has_unread_memory = not vms_with_stand_in(job.cluster, Input.VM_MEMORY).isdisjoint(ahead)
+    if has_unread_memory or (ahead and drain_uncertainties(job.cluster, ahead)):
+        time = replace(time, value=marked(time.value))
     figures = (time,)
     if job.goal is Goal.FAIL_BACK and moving < len(moves):
         headline = tr("Only {moving} of {count} VMs can move back", moving=moving, count=len(moves))
