@@ -86,8 +86,8 @@ class HostMemoryPanel(MetricsPanel):
         offered = [vms[vm] for vm in islice(chain(here, others), _MAX_OFFERED_VMS)]
         for vm in offered:
             self.kind.addItem(vm_label(self.bridge.cluster, vm), int(vm.id))
-        saving = (row for row, vm in enumerate(offered) if _saves_memory(vm))
-        self.kind.setCurrentIndex(next(saving, 0))
+        if offered:
+            self.kind.setCurrentIndex(offered.index(max(offered, key=_worth_as_example)))
 
     def refresh(self) -> None:
         """Update graph and values."""
@@ -123,10 +123,11 @@ class HostMemoryPanel(MetricsPanel):
         self.counter.setText("" if vm is None else _room_text(cluster, self.node, vm))
 
 
-def _saves_memory(vm: VirtualMachine) -> bool:
+def _worth_as_example(vm: VirtualMachine) -> tuple[bool, bool]:
     """A VM with a constant demand gains nothing from Dynamic Memory, so it's a poor example of it."""
     static_bytes, dynamic_bytes = sizes_of(vm)
-    return vm.memory.settings.dynamic and dynamic_bytes < static_bytes
+    gains = dynamic_bytes < static_bytes
+    return gains, gains and vm.memory.settings.dynamic
 
 
 def _doubt_brief(cluster: Cluster, node: NodeId) -> Brief | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import json
 from datetime import date
 from pathlib import Path
 from string import Formatter
@@ -106,7 +107,7 @@ def test_every_replaced_text_exists_and_needs_no_other_values(own_file: str, tex
     files = (path for path in Path(hvgui.gui.__file__).parent.rglob("*.py") if path.name != own_file)
     sources = [path.read_text(encoding="utf-8") for path in files]
     for text, replaced in texts.items():
-        having = (ast.parse(source) for source in sources if f'"{text[:30]}' in source)
+        having = (ast.parse(source) for source in sources if json.dumps(text[:30], ensure_ascii=False)[:-1] in source)
         constants = (node.value for tree in having for node in ast.walk(tree) if isinstance(node, ast.Constant))
         assert text in (what.title for what in Input) or text in constants
         given, used = ({part[1] for part in Formatter().parse(each)} - {None} for each in (text, replaced))

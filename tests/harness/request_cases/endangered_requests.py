@@ -276,6 +276,8 @@ AILMENTS: dict[str, Ailment] = {
     **{kind: Ailment(change) for kind, _, change in reversed((*CRITICAL, *WARNINGS, *NOTES))},
     **{kind: Ailment(change, has_pool=True) for kind, _, change in OF_POOL},
     "adapter-down": Ailment(NO_ADAPTER),
+    # With more room, only updates are in danger.
+    "system-drive-full": Ailment(setting("hosts.*.SystemVolume", FreeSpace=GIB // 10)),
     "witness-failed": Ailment(setting("quorum", State="Failed")),
     "node-avoided": Ailment(setting("nodes.1", StatusInformation="AvoidPlacement")),
     "drain-failed": Ailment(setting("nodes.1", DrainStatus="Failed")),

@@ -49,8 +49,8 @@ def test_wrong_clock_is_named_in_migrations_stars_and_the_night(seconds: int, is
     stars = {target.node: target.stars for target in rate_targets(cluster, min(cluster.vms_on(NodeId(0))))}
     assert (stars[1] < 1) is is_fault
     (card,) = (card for card in check_health(lab.world).cards if card.key == "patch-night")
-    assert card.rating is Rating.WARNING
-    assert card.answer == ("Fix the faults first" if is_fault else "No other node may fail")
+    assert card.rating is (Rating.WARNING if is_fault else Rating.GOOD)
+    assert card.answer == ("Fix the faults first" if is_fault else "No VM is interrupted")
 
 
 def test_migration_of_a_vm_that_was_not_read_says_so(tmp_path: Path) -> None:

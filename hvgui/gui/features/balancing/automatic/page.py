@@ -71,7 +71,7 @@ class AutomaticBalancingPage(PageGround):
         self.measure = WrappedLabel(parent=panel, tone=Ink.MUTED, name="balancing measure")
         self.chart = BalancingChart(panel)
         row = hbox(*self.buttons.values(), spring(), self.mode, spacing=6)
-        panel.setLayout(vbox(row, self.measure, (self.chart, 1), margins=(12, 8, 12, 6), spacing=2))
+        panel.setLayout(vbox(row, self.measure, (self.chart, 1), margins=(12, 6, 12, 4), spacing=2))
         self.cards = [StageCard(number, middle) for number in (1, 2, 3)]
         cards = hbox(*((card, 1) for card in self.cards), spacing=8)
         middle.setLayout(vbox(self.tips, (panel, 1), cards, margins=(0, 2, 0, 0), spacing=8))

@@ -10,10 +10,12 @@ from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, identity_of, sid_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
@@ -298,7 +300,8 @@ class ShownCopy:
     def _guid_row(self, copy: VirtualMachine) -> IdRow:
         old = self._old_guid
         change = self._change(copy, is_same=copy.guid.lower() == old, has_changed=self.vm is not None)
-        if self._is_foreign or (self._source is not None and self._source.is_id_assumed):
+        source = self._source
+        if self._is_foreign or (source is not None and source_of(self._job.cluster, RecordFact.VM_ID, source).is_guess):
             old = ""
         new = self._unless_chosen_by_hyper_v(copy.guid.lower(), change)
         return IdRow(tr("Unique ID"), old, new, change, tr("New at the import"))
