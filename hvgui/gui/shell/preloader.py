@@ -58,8 +58,6 @@ _PRELOADED_DIALOGS = (
 )
 """The main dialogs, and those that no command names. The dialogs of all other commands follow."""
 _PRELOADED_TABS = (
-    "hvgui.gui.features.overview.node.hardware",
-    "hvgui.gui.features.overview.node.graphs",
     "hvgui.gui.features.vms.checkpoints.tab",
     "hvgui.gui.features.health.page",
     "hvgui.gui.features.health.votes_panel",

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from itertools import pairwise
-from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPoint, Signal
 from PySide6.QtGui import QContextMenuEvent, QHideEvent, QResizeEvent, QShowEvent
@@ -15,6 +14,8 @@ from hvgui.gui.cards.shading import TileColoring
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.overview.color_chooser import ColorChooser
 from hvgui.gui.features.overview.lab_cards import LabCards
+from hvgui.gui.features.overview.node.graphs import NodeGraphs
+from hvgui.gui.features.overview.node.hardware import NodeHardware
 from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
@@ -24,10 +25,6 @@ from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, hbox, vbox
-
-if TYPE_CHECKING:
-    from hvgui.gui.features.overview.node.graphs import NodeGraphs
-    from hvgui.gui.features.overview.node.hardware import NodeHardware
 
 _MANY_VMS = 2_000
 _COLOR_SETTING = "overview/color"
@@ -116,9 +113,6 @@ class OverviewTab(PageGround):
                 part.setVisible(is_wanted)
 
     def _build_node_parts(self) -> None:
-        from hvgui.gui.features.overview.node.graphs import NodeGraphs  # noqa: PLC0415  a lab opens on its cluster
-        from hvgui.gui.features.overview.node.hardware import NodeHardware  # noqa: PLC0415
-
         hardware = self.hardware = NodeHardware(self)
         hardware.command_wanted.connect(self.command_wanted)
         hardware.correction_wanted.connect(self.correction_wanted)
