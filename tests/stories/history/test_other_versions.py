@@ -44,7 +44,7 @@ def _old_lab(path: Path) -> Path:
 def _simulated_to(session: Session, seconds: int) -> None:
     reached_ns = 0
     while reached_ns < seconds * NANOSECONDS:
-        session.step()
+        session.skip_to(seconds * NANOSECONDS)  # A step would go too far if its frame comes late.
         session.return_to_present().result(PATIENCE_SECONDS)
         reached_ns = max([reached_ns, *(frame.time_ns for frame in session.drain())])
 
