@@ -78,6 +78,7 @@ class OverviewTab(PageGround):
         self.color_chooser.show_colouring(self.cards.lab.colouring)
         # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
         self._catch_up_soon = soon("fill overview", self, self._refresh)
+        self._node_soon = soon("fill node", self, self._refresh_node)
         self._soon = soon("refresh overview", self, self._refresh)
         self._connect()
 
@@ -168,7 +169,14 @@ class OverviewTab(PageGround):
             )
             if self.graphs.isVisible():
                 self.graphs.refresh()
-            self._refresh_node()
+            if self._is_paced and self.cards.lab.only is not None:
+                self._node_soon.start()  # Hundreds of volumes take as long as the cards.
+            else:
+                self._refresh_node()
+
+    @property
+    def _is_paced(self) -> bool:
+        return Pacing.is_on and len(self._view.cluster.vms) > _MANY_VMS
 
     def _refresh_node(self) -> None:
         cluster = self._view.cluster
@@ -222,7 +230,7 @@ class OverviewTab(PageGround):
         """Show what has changed while the tab was hidden."""
         super().showEvent(event)
         self.color_chooser.show()
-        if Pacing.is_on and len(self._view.cluster.vms) > _MANY_VMS:
+        if self._is_paced:
             self._catch_up_soon.start()  # By then, the tab has its final size.
         else:
             self._refresh()
