@@ -83,7 +83,7 @@ class ExperimentForecast(msgspec.Struct, frozen=True, eq=False):
     harm: Harm
     """What it does to the clients of its own VM."""
     time_range: TimeRange | None
-    """Judged by what is known of the real cluster, because an invented value narrows no range."""
+    """The range that a real cluster's other guesses leave. A tried speed is a premise, and so no guess."""
 
 
 def find_route(cluster: Cluster, migration: LiveMigrate) -> MigrationRoute | None:

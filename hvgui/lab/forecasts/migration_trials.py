@@ -10,7 +10,6 @@ from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskState
 from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.metrics import SpeedLimit
@@ -67,10 +66,10 @@ def forecast_experiment(
         result = _preview(world, route, _VIDEO_RECOVERY_SECONDS, pause)
     task = next(iter(result.tasks), None)
     limit = next((progress.limit for progress in result.progress if progress.limit is not None), None)
-    harm = _judge(start.cluster, world, route, task, pause)
+    harm = _judge(world, route, task, pause)
     time_range = None
     if task is not None and task.state is TaskState.SUCCEEDED:
-        time_range = time_range_of(start.cluster, (task,), result.duration_seconds or 0.0)
+        time_range = time_range_of(world.cluster, (task,), result.duration_seconds or 0.0)
     return ExperimentForecast(TrialResult(conditions, _notice_of(harm), limit), result, task, harm, time_range)
 
 
@@ -87,7 +86,7 @@ def try_conditions(
     for conditions in wanted:
         world = _fork_with(start, route, conditions)
         task, limit = _migrate(world.fork(), route, pause)
-        harm = _judge(start.cluster, world, route, task, pause)
+        harm = _judge(world, route, task, pause)
         results.append(TrialResult(conditions, _notice_of(harm), limit))
         if clock() >= deadline:
             break
@@ -137,17 +136,17 @@ def _migrate(world: World, route: MigrationRoute, pause: Pause) -> tuple[Task | 
     return find_ended(), next(iter(limits), None)
 
 
-def _judge(known: Cluster, world: World, route: MigrationRoute, task: Task | None, pause: Pause) -> Harm:
-    """Return the harm to the VM's clients, by what is `known` of the real cluster.
+def _judge(world: World, route: MigrationRoute, task: Task | None, pause: Pause) -> Harm:
+    """Return the harm to the VM's clients. `world` has the conditions, and hasn't begun the migration.
 
     As in the ordinary forecast, clients are only spared if no run with other random values makes them lose anything.
     """
     if task is None or task.result is None or task.state is not TaskState.SUCCEEDED:
         return Harm(fails=task is not None, is_complete=task is not None)
-    clients = known.vms[task.vm].clients
+    clients = world.cluster.vms[task.vm].clients
     has_nothing_to_lose = clients.video is None and not clients.connections
     if is_noticed(task) or has_nothing_to_lose:
-        return harm_of_moves(known, (task,))
+        return harm_of_moves(world.cluster, (task,))
     worst = task.result
     for number in range(1, RUNS):
         other, _ = _migrate(world.fork(other_seed(world.seed, number)), route, pause)
@@ -155,7 +154,7 @@ def _judge(known: Cluster, world: World, route: MigrationRoute, task: Task | Non
             lost = max(worst.connections_lost, other.result.connections_lost)
             stalled = max(worst.streams_stalled, other.result.streams_stalled)
             worst = replace(worst, connections_lost=lost, streams_stalled=stalled)
-    return harm_of_moves(known, (replace(task, result=worst),))
+    return harm_of_moves(world.cluster, (replace(task, result=worst),))
 
 
 def _notice_of(harm: Harm) -> Notice:

@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.metrics import SpeedLimit
 from hvgui.cluster.values.units import NANOSECONDS
@@ -165,14 +166,15 @@ def test_trials_are_handed_in_when_their_time_is_up() -> None:
 
 
 @pytest.mark.thorough
-def test_invented_values_narrow_no_range(tmp_path) -> None:
+def test_tried_speed_ends_only_the_doubt_about_the_link(tmp_path) -> None:
     world = new_world(barely_read_record(tmp_path), 1)
     for migration in possible_migrations(world)[:4]:
         route = find_route(world.cluster, migration)
         real = forecast_experiment(world, route, route.real)
         tried = forecast_experiment(world, route, MigrationConditions(100 * GIGABIT, 1e6))
-        assert real.time_range is not None
-        assert tried.time_range.guess is real.time_range.guess
+        only_writes = forecast_experiment(world, route, replace(route.real, write_bytes_per_second=1e6))
+        assert real.time_range.guess is only_writes.time_range.guess is Guess.LINK_SPEED
+        assert tried.time_range.guess is Guess.MIGRATION_SPEED
         assert tried.time_range.is_assumed == real.time_range.is_assumed
         assert (tried.trial.notice is Notice.UNKNOWN) == (real.trial.notice is Notice.UNKNOWN)
 

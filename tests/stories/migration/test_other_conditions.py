@@ -10,6 +10,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.marks import MARK
 from hvgui.exchange.building.samples import sample
@@ -20,6 +21,8 @@ from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.graphs.plot import value_at
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.lab.forecasts.migration_experiment import Notice
+from hvgui.requests.failover.failover_policy import SetFailoverPolicy
+from hvgui.requests.network.cluster_networks import SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.window.migrate_dialog import has_both_forecasts
@@ -189,14 +192,38 @@ def test_experiment_makes_way_for_the_form_when_the_target_fails(user: Newcomer)
 def test_imported_cluster_keeps_its_marks_and_takes_no_invented_value(qtbot, furnished, tmp_path) -> None:
     user = Newcomer(qtbot, furnished(barely_read_record(tmp_path)))
     _, view = open_experiment(user)
+    assert "That assumes a network of 1 Gbit/s and memory writes of" in view.answer.brief.outcome
 
     view.set_value(LINK_SPEEDS, 100 * GIGABIT)
     wait_for_forecast(user, view)
 
     assert view.use.isHidden()
-    assert view.experiment.shown.time_range.guess is view.experiment.reference.time_range.guess
+    assert view.experiment.shown.time_range.guess is Guess.MIGRATION_SPEED
+    user.until(lambda: "That assumes memory writes of" in view.answer.brief.outcome)
     assert view.graphs.memory.curves[0].edges
     assert MARK in view.speed.note.text()
+
+
+@pytest.mark.thorough
+def test_experiment_keeps_the_warnings_of_the_form_except_on_the_speed_that_is_tried(user: Newcomer) -> None:
+    for node, network in user.cluster.links:
+        user.bridge.submit(SetLinkSpeed(node, network, 0.5 * GIGABIT))
+    for vm in user.cluster.vms:
+        user.bridge.submit(SetFailoverPolicy(vm, anti_affinity=("files",)))
+    user.until(lambda: all(vm.anti_affinity for vm in user.cluster.vms.values()))
+    dialog, view = open_experiment(user, "FS01")
+
+    def codes() -> set[str]:
+        brief = view.answer.brief
+        return {brief.code, *(remark.code for remark in brief.remarks)}
+
+    assert {"anti-affinity", "slow-network"} <= codes()
+
+    view.set_value(LINK_SPEEDS, 10 * GIGABIT)
+
+    user.until(lambda: view.answer.brief.figures and "slow-network" not in codes())
+    assert "anti-affinity" in codes()
+    assert view.answer.brief.rating is dialog.brief().rating is Rating.WARNING
 
 
 @pytest.mark.thorough

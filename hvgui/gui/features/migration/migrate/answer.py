@@ -81,7 +81,7 @@ def _before(job: MigrateJob) -> Brief:
     problems = tuple(islice(_problems(job), _MAX_REMARKS))
     if problems and not job.draft.requests:
         return brief_of("", Rating.UNKNOWN, remarks_of(blockers(problems), Assessment()))
-    remarks = [*remarks_of(problems, _consequences(job)), *_doubts(job)]
+    remarks = [*remarks_of(problems, _consequences(job)), *list_silent_nodes(job)]
     brief = with_remarks(_forecast(job), remarks)
     if brief.rating is Rating.GOOD:
         return _unless_capacity_is_unchecked(job, brief)
@@ -170,7 +170,8 @@ def _consequences(job: MigrateJob) -> Assessment:
     return Assessment()
 
 
-def _doubts(job: MigrateJob) -> Iterator[Remark]:
+def list_silent_nodes(job: MigrateJob) -> Iterator[Remark]:
+    """Yield a remark if a real node that the draft involves doesn't answer."""
     if job.backend.is_simulated:
         return
     nodes: list[NodeId] = []

@@ -407,6 +407,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
         self.close_experiment()
         self.bridge.submit_all(requests_to_set(cluster, route, conditions))
         self.fill_form(request)
+        self.context.window.show_message(tr("The lab now has the conditions that you tried. Undo takes them back."))
 
     def redraw(self) -> None:
         """The experiment follows the draft, and makes way for the form if that has something else to say."""

@@ -7,45 +7,75 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskState
+from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import PROMISE, Brief, Detail, Figure, Remark, extended
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, at_most_amber, few_names
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import is_long_blackout
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds, in_seconds
+from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds, in_seconds
+from hvgui.gui.features.migration.migrate.answer import list_silent_nodes
 from hvgui.gui.features.migration.migrate.client_view import ClientState
 from hvgui.gui.features.migration.migrate.experiment.track_sentences import name_limit
 from hvgui.gui.features.migration.migrate.figures import whole_seconds
+from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import blackout_figure, forecast_blackout_text
-from hvgui.gui.features.migration.migrate.speed import shrinking_text
+from hvgui.gui.features.migration.migrate.speed import has_assumed_link, shrinking_text
 from hvgui.gui.graphs.client_video import PlayedVideo
-from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.unknowns import with_unknowns
+from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.forecasts.migration_experiment import ExperimentForecast, Notice
+from hvgui.lab.forecasts.migration_experiment import ExperimentForecast, MigrationConditions, Notice
 from hvgui.requests.core.request import vm_name
 
+_ABOUT_REAL_SPEED = ("slow-network", "faster-network")
+"""The codes of the warnings that no longer hold once another speed is tried."""
 
-def answer_experiment(
-    cluster: Cluster, draft: Draft, forecast: ExperimentForecast, real: ExperimentForecast, *, knows_clients: bool
-) -> Brief:
-    """Return the answer, beside the figures of the `real` conditions. The faults and unknowns of the `draft` stay."""
+
+def answer_experiment(job: MigrateJob, forecast: ExperimentForecast, real: ExperimentForecast) -> Brief:
+    """Return the answer, beside the figures of the `real` conditions. The warnings and unknowns of the draft stay."""
+    cluster = job.cluster
     task = forecast.task
     if task is None or task.result is None or task.state is not TaskState.SUCCEEDED:
         return _answer_without_success(forecast)
     figures = _list_figures(cluster, forecast)
     if forecast is not real and (real_figures := _list_figures(cluster, real)):
         figures = _compare_figures(figures, real_figures)
-    headline, rating, code = _choose_headline(cluster, forecast, knows_clients=knows_clients)
+    headline, rating, code = _choose_headline(cluster, forecast, knows_clients=job.backend.is_simulated)
     reason = _give_reason(vm_name(cluster, task.vm), forecast, task.result)
+    if assumption := _name_assumptions(cluster, task, forecast.trial.conditions, real.trial.conditions):
+        reason = f"{reason} {assumption}"
     brief = Brief(tr(headline), rating, outcome=reason, code=code, figures=figures)
-    remarks = (*draft.faults(), *_remarks_on_others(forecast, task))
+    warnings = _keep_warnings(job, forecast.trial.conditions, real.trial.conditions)
+    remarks = (*warnings, *list_silent_nodes(job), *_remarks_on_others(forecast, task))
     brief = at_most_amber(extended(brief, remarks, (_explain_duration(cluster, forecast, task, task.result),)))
-    return with_unknowns(brief, draft.unknowns)
+    return with_unknowns(brief, job.draft.unknowns)
+
+
+def _keep_warnings(job: MigrateJob, tried: MigrationConditions, real: MigrationConditions) -> Iterator[Remark]:
+    problems = job.draft.problems
+    if tried.link_bytes_per_second != real.link_bytes_per_second:
+        problems = tuple(problem for problem in problems if problem.code not in _ABOUT_REAL_SPEED)
+    return remarks_of(problems, Assessment())
+
+
+def _name_assumptions(cluster: Cluster, task: Task, tried: MigrationConditions, real: MigrationConditions) -> str:
+    """Return a sentence on the sliders that still stand at a guess, because the answer only holds for those values."""
+    guesses = []
+    if tried.link_bytes_per_second == real.link_bytes_per_second and has_assumed_link(cluster, task):
+        guesses.append(tr("a network of {speed}", speed=format_link_speed(real.link_bytes_per_second)))
+    are_writes_guessed = source_of(cluster, Input.MEMORY_WRITES, cluster.vms[task.vm]).is_guess
+    if tried.write_bytes_per_second == real.write_bytes_per_second and are_writes_guessed:
+        guesses.append(tr("memory writes of {rate}", rate=format_rate(real.write_bytes_per_second)))
+    if not guesses:
+        return ""
+    return tr("That assumes {guesses}.", guesses=list_names(guesses))
 
 
 def _answer_without_success(forecast: ExperimentForecast) -> Brief:

@@ -253,11 +253,7 @@ class ExperimentView(QWidget):
             return Brief(experiment.failure, Rating.UNKNOWN)
         if experiment.shown is None or experiment.reference is None or experiment.is_overdue:
             return Brief(tr("Calculating the forecast..."))
-        job = self._job
-        knows_clients = job.backend.is_simulated
-        return answer_experiment(
-            job.cluster, job.draft, experiment.shown, experiment.reference, knows_clients=knows_clients
-        )
+        return answer_experiment(self._job, experiment.shown, experiment.reference)
 
     def _caption_result(self) -> ResultCaption:
         """Whoever reads the copy doesn't see the sliders, so it names the conditions that its graphs have."""
