@@ -15,10 +15,11 @@ from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.marks import marked
 from hvgui.gui.cards.panels import ground_color
-from hvgui.gui.graphs.axes import AxisOrigin, Clock, Quantity
+from hvgui.gui.graphs.axes import AxisOrigin, Clock, Quantity, Ticks
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.graphs.curve_item import MomentItem
+from hvgui.gui.graphs.label_room import LabelRoom
 from hvgui.gui.graphs.plot import (
     EMPTY_LINE,
     ChartStyle,
@@ -289,7 +290,7 @@ class LiveChart(Chart):
         tops += [float(values.max(initial=0.0)) for curve in self.curves for _, values in curve.edges]
         self._min_top = max(tops, default=0.0)
         if isinstance(plot, _LivePlot):
-            plot.set_limits(self._limits)
+            plot.set_marks(self._limits, self.now_seconds)
         super()._paint(plot, replace(drawing, lines=(*measured, *forecast)))
         if isinstance(plot, _LivePlot):
             start = drawing.start_seconds
@@ -301,7 +302,6 @@ class LiveChart(Chart):
                 edges = [as_steps(line) for line in edges]
             plot.show_hatch(edges)
             plot.show_band(next((curve for curve in self.curves if curve.edges), None), self.axis.zoom is not None)
-            plot.show_marks(self.now_seconds)
 
 
 def _forecast_end_seconds(curves: Sequence[Curve]) -> float:
@@ -422,6 +422,7 @@ class _LivePlot(Plot):
 
     def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget) -> None:
         self._now = MomentItem()
+        self._next_now_seconds = 0.0
         self._hatch = QGraphicsPathItem()
         self._band = QGraphicsPathItem()
         self._edge_labels = (QGraphicsSimpleTextItem(self._band), QGraphicsSimpleTextItem(self._band))
@@ -516,9 +517,16 @@ class _LivePlot(Plot):
         label.setFont(self._left.label_font())
         label.setText(text)
 
-    def set_limits(self, limits: Sequence[LimitLine]) -> None:
-        """Take the limits of the next frame, so that the labels of bands avoid them too."""
+    def set_marks(self, limits: Sequence[LimitLine], now_seconds: float) -> None:
+        """Take the limits and the "now" of the next frame, so that its labels avoid them."""
+        if limits != self._limits:
+            self._labels_basis = None
         self._limits = limits
+        self._next_now_seconds = now_seconds
+
+    def show_range(self, start: float, end: float, top: float, horizontal: Ticks, vertical: Ticks) -> None:
+        super().show_range(start, end, top, horizontal, vertical)
+        self._move_now(self._next_now_seconds)
 
     def _lines_to_avoid(self) -> list[Line]:
         across = np.array(self._range[:2])
@@ -527,17 +535,17 @@ class _LivePlot(Plot):
     def labels(self) -> list[PlotLabel]:
         return super().labels() + [label for _, label in self._limit_items if label.item.isVisible()]
 
-    def show_marks(self, now_seconds: float) -> None:
-        """Position the "now" line and the limits that are within the axis."""
+    def _place_labels(self, bands: tuple[ShadedBand, ...], room: LabelRoom) -> None:
+        """Add the limits that are within the axis."""
+        super()._place_labels(bands, room)
         start, end, top = self._range
-        self._move_now(now_seconds)
         visible_limits = [limit for limit in self._limits if limit.value <= top and start < end]
         basis = (visible_limits, self._range, self._left.font().key())
         if basis != self._limits_basis:
             self._limits_basis = basis
             self._show_limits(visible_limits)
         for limit, (_, label) in zip(visible_limits, self._limit_items, strict=False):
-            label.place_at_level(self._label_room, limit.value, now_seconds)
+            label.place_at_level(room, limit.value, self._now.seconds)
 
     def _move_now(self, now_seconds: float) -> None:
         now = self._now

@@ -111,7 +111,10 @@ class Plot:
         self._bounds = QRectF(0.0, 0.0, 1.0, 1.0)
         """All curves share it."""
         self._grid_ticks: Ticks = []
-        self._room: LabelRoom | None = None
+        self._labels_basis: object = None
+        """What the bands and labels were placed for. None: they have to be placed again."""
+        self._label_spans: list[tuple[float, float]] = []
+        """The pixels between which a change of a line disturbs a label."""
         self._has_fills = True
         self.restyle(lines)
 
@@ -165,6 +168,7 @@ class Plot:
         for number in range(len(self._styles)):
             self._dress_line(number)
         self._cursor.setPen(cosmetic_pen(scheme.text))
+        self._labels_basis = None
         for band in self._bands:
             band.forget_colors()
 
@@ -224,14 +228,8 @@ class Plot:
             left = round((max(first_seconds, start) - start) * pixels_per_second) - REACH_PIXELS
             right = round((min(last_seconds, end) - start) * pixels_per_second) + REACH_PIXELS
             canvas.update(left, 0, right - left + 1, canvas.height())
-
-    @property
-    def _label_room(self) -> LabelRoom:
-        """The room for the labels of this frame. Most plots have none, so it's made on demand."""
-        if self._room is None:
-            size = QSizeF(self.columns, max(1, self.canvas.height()))
-            self._room = LabelRoom(self._bounds, size, self._lines_to_avoid())
-        return self._room
+            if any(first <= right and left <= last for first, last in self._label_spans):
+                self._labels_basis = None
 
     def _lines_to_avoid(self) -> list[Line]:
         return [curve.points for curve in self._curves if curve.pen is not None]
@@ -242,16 +240,26 @@ class Plot:
 
     def show_bands(self, bands: tuple[ShadedBand, ...]) -> None:
         """Replace the highlighted areas. Call it after the lines and the range are set."""
-        self._room = None
+        # Most frames only lengthen a line far from any label, and placing the labels is a tenth of a frame.
+        basis = (bands, self._range, self._grid_ticks, self.canvas.size(), self.widget.font())
+        if basis == self._labels_basis:
+            return
+        self._labels_basis = basis
+        size = QSizeF(self.columns, max(1, self.canvas.height()))
+        self._label_spans = []
+        self._place_labels(bands, LabelRoom(self._bounds, size, self._lines_to_avoid()))
+        self._label_spans += [label.span for label in self.labels()]
+
+    def _place_labels(self, bands: tuple[ShadedBand, ...], room: LabelRoom) -> None:
         while len(self._bands) < len(bands):
             self._bands.append(_BandItems(self._box))
         if self._bounds.width() <= 0:
             bands = ()
-        if bands:
-            room = self._label_room
-            grid = [value for value, _ in self._grid_ticks]
-            for items, band in zip(self._bands, bands, strict=False):
-                items.show(band, self._bounds, room, grid, self.widget.font())
+        grid = [value for value, _ in self._grid_ticks]
+        for items, band in zip(self._bands, bands, strict=False):
+            items.show(band, self._bounds, room, grid, self.widget.font())
+            if band.label and not items.label.item.isVisible():  # A change anywhere in the band may make room for it.
+                self._label_spans.append((room.x_of(band.start_seconds), room.x_of(band.end_seconds)))
         for items in self._bands[len(bands) :]:
             items.hide()
         self._allow_fills(has_fills=not any(items.is_dominant for items in self._bands))

@@ -45,6 +45,11 @@ class PlotLabel:
         self._basis: object = None
         """What `_place` was chosen for."""
 
+    @property
+    def span(self) -> tuple[float, float]:
+        """The label's first and last pixel, with the gap that it keeps from the "now" line."""
+        return self.area.left() - _GAP, self.area.right() + _GAP
+
     def dress(self, text: str, color: QColor, font: QFont, ground: QColor | None = None) -> None:
         """Set the text. A `ground` keeps grid lines from striking it through."""
         look = (text, color, font, ground)

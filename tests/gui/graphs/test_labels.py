@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+from dataclasses import replace
 
 import numpy as np
 import pytest
@@ -55,7 +56,29 @@ def test_label_of_a_step_gives_way_if_a_curve_leaves_it_no_room(qtbot) -> None:
     line = np.array([0.0, 10.0, 10.1, SECONDS]), np.array([0.0, 0.0, 16e9, 16e9])
     step = ShadedBand(0.0, 25.0, ColorRole.STEP, "Generalize and start")
 
-    assert_clear(drawn(qtbot, line, (step,), height=110), line, 0)
+    chart = drawn(qtbot, line, (step,), height=110)
+    assert_clear(chart, line, 0)
+
+    later_jump = np.array([0.0, 60.0, 60.1, SECONDS]), line[1]
+    chart.show_curves([replace(chart.curves[0], forecast=later_jump)], 0.0, bands=(step,), span=(0.0, SECONDS))
+    assert_clear(chart, later_jump, 1)
+
+
+def test_labels_move_out_of_the_way_although_the_axes_stay(qtbot) -> None:
+    times = np.array([0.0, 60.0, SECONDS])
+    marks = {"bands": (ShadedBand(0.0, 30.0, ColorRole.STEP, "Set up"),), "limits": (LimitLine(8e9, "Limit"),)}
+    chart = drawn(qtbot, (times, np.array([0.0, 0.0, 16e9])), **marks)
+
+    for level in np.linspace(0.0, 16e9, 30):
+        line = times, np.array([level, level, 16e9])
+        chart.show_curves([replace(chart.curves[0], forecast=line)], 0.0, span=(0.0, SECONDS), **marks)
+        assert_clear(chart, line, 2)
+
+    resting = [replace(chart.curves[0], keeps_forecast=True)]
+    for now_seconds in range(30):
+        chart.show_curves(resting, now_seconds, span=(0.0, SECONDS), **marks)
+        of_limit = chart._plot.labels()[-1].area
+        assert not of_limit.left() < now_seconds / SECONDS * chart.canvas.width() < of_limit.right()
 
 
 @pytest.mark.parametrize("role", [ColorRole.BLACKOUT, ColorRole.PAUSE, ColorRole.STALL])
