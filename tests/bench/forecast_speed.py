@@ -9,7 +9,7 @@ The aim is that a slider's forecast costs at most 1.5 times a bare run.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
 
@@ -28,17 +28,19 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.bench.measuring import say, sized
 
 _SPEEDS = sized((0.1 * GIGABIT, 2.5 * GIGABIT), (2.5 * GIGABIT,))
-_RUNS = sized(3, 1)
+_RUNS = sized(7, 1)
 _DAY_NS = 86_400 * NANOSECONDS
 
 
-def _lowest_ms(work: Callable[[], object]) -> float:
-    times = []
+def _lowest_ms(works: Sequence[Callable[[], object]]) -> list[float]:
+    """The works take turns, so that a slow moment of the computer doesn't hit only one of them."""
+    times: list[list[float]] = [[] for _ in works]
     for _ in range(_RUNS):
-        began = time.process_time()
-        work()
-        times.append(time.process_time() - began)
-    return 1000 * min(times)
+        for work, own_times in zip(works, times, strict=True):
+            began = time.process_time()
+            work()
+            own_times.append(time.process_time() - began)
+    return [1000 * min(own_times) for own_times in times]
 
 
 def _run_bare(world: World, migration: LiveMigrate) -> None:
@@ -57,15 +59,14 @@ def _measure(world: World, route: MigrationRoute, bytes_per_second: float) -> No
     changed_state = saved_world.snapshot(changed)
     metrics = metrics_of(migration.vm, route.source)
     question = PreviewQuestion((migration,), metrics, (), 0.0, 30.0, migrating=migration.vm, assesses=True)
-    bare_ms = _lowest_ms(lambda: _run_bare(saved_world.restore(changed_state), migration))
-    say(f"At {format_link_speed(bytes_per_second)}, a bare run takes {bare_ms:.0f} ms")
     works = {
         "a slider's forecast": lambda: forecast_experiment(saved_world.restore(real_state), route, conditions),
         "a trial for a track": lambda: try_conditions(saved_world.restore(real_state), route, [conditions]),
         "the form's forecast": lambda: preview(saved_world.restore(changed_state), question),
     }
-    for name, work in works.items():
-        work_ms = _lowest_ms(work)
+    bare_ms, *works_ms = _lowest_ms([lambda: _run_bare(saved_world.restore(changed_state), migration), *works.values()])
+    say(f"At {format_link_speed(bytes_per_second)}, a bare run takes {bare_ms:.0f} ms")
+    for name, work_ms in zip(works, works_ms, strict=True):
         say(f"  {name}: {work_ms:.0f} ms, {work_ms / max(bare_ms, 0.1):.1f} times as long")
 
 

@@ -24,13 +24,13 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.bench.measuring import say, sized
-from tests.bench.workloads import FRAME_YARDSTICKS, JOB_COMMANDS, LIST_ACTS, WINDOW_WORKLOADS, Figures
+from tests.bench.workloads import DRAWN_JOBS, JOB_COMMANDS, LIST_ACTS, WINDOW_WORKLOADS, Figures
 
 TOP = Path(__file__).resolve().parents[2]
 PAGE = TOP / "resources" / "guide" / "8-reference" / "19-speed.md"
 BASELINE, STORM_BASELINE, COPY_BASELINE = "6c2ffbc3", "8b4551a", "e82f3c26"
 FORECAST_BASELINE, PLAN_BASELINE = "157cda7a", "26ffb06e"
-FRAME_BASELINE = "f5f651a1f"
+FRAME_BASELINE = "633f84883"
 IMPORT_BASELINE = LIST_BASELINE = CAPACITY_BASELINE = "3950d9751"
 """The commits that the aims refer to."""
 NO_SLOWER = 0.95
@@ -54,8 +54,6 @@ class Line(NamedTuple):
     """An aim that refers to the baseline."""
     limit: float | None = None
     """An aim that needs no baseline. It replaces the other."""
-    yardstick: str = ""
-    """The figure of the baseline that this one is compared with, if that is another."""
 
 
 class Row(NamedTuple):
@@ -92,7 +90,10 @@ def table_rows(size: str) -> dict[str, Row]:
     small_failure, large_failure = ("site_failure", *small_site), ("site_failure", *large_site)
     start, clicks = ("start", pick(2, 1, 1)), ("clicks", large, *pick((), ("choose",), ()))
     frames = pick(100, 30, 2)
-    drawn = ("job_frames", "todays-business", frames)
+    drawn = [("todays-business", "80")]
+    if size != "tiny":
+        drawn.append((large, large_vms))
+    drained = ("drain_frames", large, pick(30, 30, 2))
     listed = ("list_frames", large, frames)
     capacity = ("capacity_command", pick("medium-business-3", "small-business", "small-business"))
     rows = ("capacity_rows", capacity[1])
@@ -178,8 +179,17 @@ def table_rows(size: str) -> dict[str, Row]:
         ),
         "frame": Row(
             [
-                Line(f"{frames} frames of {job}, 80 VMs", drawn, job, times_as_fast=0.84, yardstick=yardstick)
-                for job, yardstick in FRAME_YARDSTICKS.items()
+                Line(f"{frames} frames of {job}, {vms} VMs", ("job_frames", name, frames), job, times_as_fast=0.91)
+                for name, vms in drawn
+                for job in DRAWN_JOBS
+            ],
+            turns=2,
+            baseline=FRAME_BASELINE,
+        ),
+        "drain": Row(
+            [
+                Line(f"{drained[2]} frames of the window in a drain, {large_vms} VMs", drained, times_as_fast=0.91),
+                Line("Three clicks in the tree during that drain", drained, "clicks", times_as_fast=0.91),
             ],
             turns=2,
             baseline=FRAME_BASELINE,
@@ -291,8 +301,6 @@ def line_cells(line: Line, before: Results | None, after: Results, *, has_aim: b
         return _text(_value(line, results)) + (f" ({note})" if note and line.figure == "value" else "")
 
     ratio = None
-    if before is not None and line.yardstick:
-        before = {line.job: [{**figures, line.figure: figures[line.yardstick]} for figures in before[line.job]]}
     if before is not None:
         # Two sources may need different numbers of migrations for a job. They're compared per migration.
         old, new = (_value(line, one) / one[line.job][0].get("count", 1) for one in (before, after))

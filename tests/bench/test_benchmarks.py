@@ -127,7 +127,7 @@ def test_whole_table_replaces_the_one_in_the_guide(
     monkeypatch.setattr(speed, "PAGE", page)
     monkeypatch.setattr(speed, "unpack", lambda commit, _: Path(commit))
     monkeypatch.setattr(speed, "_python", lambda *_: "")
-    figures = ("value", "hour", "lab", "elapsed", *speed.JOB_COMMANDS.values(), *speed.FRAME_YARDSTICKS)
+    figures = ("value", "hour", "lab", "elapsed", "clicks", *speed.JOB_COMMANDS.values(), *speed.DRAWN_JOBS)
     figures += tuple(speed.LIST_ACTS)
     monkeypatch.setattr(speed, "run_job", lambda source, *_, **__: dict.fromkeys(figures, seconds[source]))
     speed.main(["--write", "--size", "full"])

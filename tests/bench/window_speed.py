@@ -232,6 +232,7 @@ def _first_forecast(app: Opened, command: str) -> float:
 def frame_seconds(sample: str, frames: int) -> dict[str, float]:
     """Return the main thread's processor time for this many frames of each running job."""
     with Opened(sample) as app:
+        _make_room_for_a_vm(app)
         cluster = app.bridge.cluster
         vm = max((vm for vm in cluster.vms.values() if vm.is_running), key=lambda vm: vm.memory_bytes)
         one = (Ref(Kind.VM, vm.id),)
@@ -280,6 +281,45 @@ def _frames_of_job(app: Opened, command: str, refs: tuple[Ref, ...], frames: int
     _awaited(app, lambda: not app.bridge.cluster.tasks)  # Otherwise the next job would find its VM busy.
     dialog.reject()
     return seconds
+
+
+def drain_seconds(sample: str, frames: int) -> dict[str, float]:
+    """Return the main thread's processor time for frames of the window during a drain, and for clicks after them.
+
+    No dialog is open, so the status line shows the job. Each frame is one simulated second, however long it takes.
+    """
+    with Opened(sample) as app:
+        app.window.resize(1366, 728)
+        cluster = app.bridge.cluster
+        node = max(cluster.nodes, key=cluster.vm_count_on)
+        refs = (Ref(Kind.CLUSTER), Ref(Kind.VM, max(cluster.vms_on(node))), Ref(Kind.NODE, node))
+        _click_through(app, refs)  # Each page is built at its first click.
+        _pause_and_settle(app)
+        app.bridge.submit(import_module("hvgui.requests.nodes.pause_and_drain").DrainNode(node))
+        _awaited(app, lambda: app.bridge.cluster.tasks)
+        _show_next_second(app)
+        _pause_and_settle(app)
+        began = time.thread_time()
+        for _ in range(frames):
+            _show_next_second(app)
+        frames_seconds = time.thread_time() - began
+        assert app.bridge.cluster.tasks, "The drain has ended before its last frame."
+        return {"value": frames_seconds, "clicks": min(_click_through(app, refs) for _ in range(sized(5, 1)))}
+
+
+def _show_next_second(app: Opened) -> None:
+    to_ns = app.bridge.time_ns + 10**9
+    app.bridge.session.skip_to(to_ns)
+    _awaited(app, lambda: app.bridge.time_ns >= to_ns)
+    app.wait(0.3)
+
+
+def _click_through(app: Opened, refs: Sequence[Ref]) -> float:
+    began = time.thread_time()
+    for ref in refs:
+        app.window.panes.reveal(ref)
+        app.wait(0.3)
+    return time.thread_time() - began
 
 
 def list_seconds(sample: str, frames: int) -> dict[str, float]:

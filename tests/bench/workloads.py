@@ -317,14 +317,7 @@ def capacity_rows(name: str) -> Figures:
     return {"value": processor_seconds, "elapsed": seconds}
 
 
-FRAME_YARDSTICKS = {
-    "Migrate": "Migrate",
-    "Add disk": "Migrate",
-    "Import": "Migrate",
-    "Migrate for a node's VMs": "Drain",
-    "Drain": "Drain",
-}
-"""Each job, and the job of the earlier commit that its frames are compared with."""
+DRAWN_JOBS = ("Migrate", "Add disk", "Import", "Migrate for a node's VMs", "Drain")
 
 
 def job_frames(name: str, frames: int) -> Figures:
@@ -333,6 +326,13 @@ def job_frames(name: str, frames: int) -> Figures:
 
     seconds = frame_seconds(name, frames)
     return {**seconds, "value": sum(seconds.values())}
+
+
+def drain_frames(name: str, frames: int) -> Figures:
+    """Measure the frames of the main window during a drain, and three clicks."""
+    from tests.bench.window_speed import drain_seconds
+
+    return {**drain_seconds(name, frames)}
 
 
 LIST_ACTS = {"wheel": "scrolling by three rows", "page": "scrolling by pages", "update": "new values"}
@@ -378,7 +378,8 @@ SHORT_WORKLOADS = ("imported_forecasts",)
 """Their labs take ten times as long to build as the work takes, and one measurement varies by a third."""
 _COPIES = 9
 WINDOW_WORKLOADS = {
-    one.__name__: one for one in (start, skip_ahead, first_forecasts, capacity_rows, job_frames, list_frames, clicks)
+    one.__name__: one
+    for one in (start, skip_ahead, first_forecasts, capacity_rows, job_frames, drain_frames, list_frames, clicks)
 }
 """Each measures itself."""
 
