@@ -25,7 +25,7 @@ _CONSTRAINTS = ROOT / "packaging" / "constraints.txt"
 _FREEZING = ROOT / "packaging" / "freeze-requirements.txt"
 _MICROSOFT_LIBRARIES = ("ucrtbase", "msvcp140", "msvcp140_1", "msvcp140_2", "vcruntime140", "vcruntime140_1")
 _CHECKERS = ("mypy", "ruff", "import-linter", "types-")
-"""They give the same answer on every system."""
+"""The static checkers, which give the same answer on every system."""
 
 
 class ExitCodeError(SetupError):

@@ -219,7 +219,10 @@ class Cluster:
         self._reserved_percent_on: dict[NodeId, int] = {}
         self._vms_by_class: dict[str, frozenset[VmId]] = {}
         self._tasks_of: dict[VmId, list[Task]] = {}
-        """Only their targets and reservations are up to date. Copies share the lists, so these are never modified."""
+        """Each VM's tasks.
+
+        Only their targets and reservations are up to date. Copies share the lists, so these are never modified.
+        """
         self._tasks_on: dict[NodeId, dict[TaskId, None]] = {}
         self._crowd_on: dict[NodeId, int] = {}
         self._live_migrations_on: dict[NodeId, int] = {}
@@ -618,7 +621,7 @@ class Cluster:
         return mac in self._macs
 
     def unused_macs(self, macs: Iterable[str]) -> Iterator[str]:
-        """Return those of some MAC addresses, given in uppercase, that no VM has."""
+        """Return the MAC addresses among `macs`, given in uppercase, that no VM has."""
         return filterfalse(self._macs.__contains__, macs)
 
     @property

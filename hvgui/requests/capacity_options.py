@@ -98,7 +98,7 @@ class CapacityOption(msgspec.Struct, frozen=True):
     stages: tuple[tuple[Request, ...], ...] = ()
     """The requests that apply it. A replacement and many new nodes have several stages, which wait for each other."""
     refused: str = ""
-    """Why it isn't possible. It then has no figures."""
+    """Why the option isn't possible. It then has no figures."""
     notes: tuple[str, ...] = ()
     full_before: CapacityResource | None = None
     """The volume that is full before `runway` ends, which assumes that VMs are moved between volumes."""
@@ -107,9 +107,9 @@ class CapacityOption(msgspec.Struct, frozen=True):
     are_cores_assumed: bool = False
     """Whether `licenses` does."""
     is_night_pending: bool = False
-    """Whether its patch night is still to be simulated."""
+    """Whether the option's patch night is still to be simulated."""
     is_untried: bool = False
-    """Whether its size and all its figures are still to be found too."""
+    """Whether the option's size and all its figures are still to be found too."""
     night_scope: str = ""
     """`2 of 3 nodes`, if its patch night leaves some out, such as one that is down."""
 
@@ -141,7 +141,7 @@ class CapacityOption(msgspec.Struct, frozen=True):
 
     @property
     def cells(self) -> tuple[str, ...]:
-        """Return its texts under `OPTION_HEADINGS`."""
+        """Return the option's texts under `OPTION_HEADINGS`."""
         if self.refused:
             return (self.title, "Not possible", "", "", "", "")
         seconds = self.night_seconds

@@ -71,7 +71,7 @@ class LabResource(msgspec.Struct, frozen=True):
     """Something that can run out. Amounts are bytes, or processors for `cpu` and `virtual processors`."""
 
     name: str
-    """That of a volume, or else the kind."""
+    """The name of the volume, or else the kind of resource."""
     kind: str
     """`memory`, `cpu`, `virtual processors`, `pool`, `storage` (other volumes together) or `volume`."""
     used: float
@@ -82,7 +82,7 @@ class LabResource(msgspec.Struct, frozen=True):
     earliest: date | None
     latest: date | None
     growth_per_year: float | None
-    """That of the trend. None: a growth was given, or there is too little history."""
+    """The yearly growth of the trend. None: a growth was given, or there is too little history."""
     basis: str
     is_use_known: bool = True
     """False: `used` lacks volumes or VMs that weren't read."""

@@ -69,7 +69,7 @@ class LabRealFinding(msgspec.Struct, frozen=True):
     is_milder: bool
     """Whether the lab still has it, with a lower severity."""
     is_later: bool
-    """Whether it only came with a reading after the lab's own."""
+    """Whether the finding only came with a reading after the lab's own."""
 
 
 class LabCard(msgspec.Struct, frozen=True):
@@ -94,7 +94,7 @@ class LabHealth:
         self.rating: str = record.rating.name.lower()
         """`good`, `warning` or `bad`. Accepted risks don't count, but findings that are gone only in the lab do."""
         self.rating_in_lab: str = record.rating_in_lab.name.lower()
-        """The same for the lab's own findings: what the real cluster would get with the lab's fixes."""
+        """The rating of the lab's own findings: what the real cluster would get with the lab's fixes."""
         self.only_in_lab: tuple[LabRealFinding, ...] = tuple(
             LabRealFinding(real.severity.value, real.title, real.consequence, real.key, real.is_milder, real.is_later)
             for real in record.only_in_lab
@@ -121,7 +121,7 @@ class LabHealth:
 
     @property
     def may_be_critical(self) -> bool:
-        """Whether it `is_critical`, or a gap in the inventory that isn't accepted may hide a critical finding."""
+        """Whether the cluster `is_critical`, or an unaccepted gap in the inventory may hide a critical finding."""
         return self._record.may_be_critical
 
     def report(self, *, is_as_read: bool = False) -> str:

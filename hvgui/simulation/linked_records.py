@@ -151,7 +151,10 @@ class LabVolume(_Linked, Volume, frozen=True, gc=True, dict=True):
 
     @property
     def health(self) -> Health | None:
-        """Its health in the pool: "healthy", "degraded", "repairing" or "offline". None: it isn't in a pool."""
+        """The volume's health in the pool: "healthy", "degraded", "repairing" or "offline".
+
+        None: it isn't in a pool.
+        """
         health: Health | None = self.__dict__.get("health")
         return health
 
@@ -174,7 +177,7 @@ class LabDrive(_Linked, Drive, frozen=True, gc=True, dict=True):
 
     @property
     def name(self) -> str:
-        """Its node and its number, such as `HCI01 drive 3`."""
+        """The drive's node and number, such as `HCI01 drive 3`."""
         return f"{getattr(self.node, 'name', f'Node {self.node}')} drive {self.number}"
 
     def __repr__(self) -> str:
@@ -192,7 +195,7 @@ class LabPool(_Linked, StoragePool, frozen=True, dict=True):
 
     @property
     def capacity(self) -> PoolCapacity:
-        """Its raw, allocated, reserved and free bytes."""
+        """The pool's raw, allocated, reserved and free bytes."""
         return capacity(self)
 
     @property

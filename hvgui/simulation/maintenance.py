@@ -124,7 +124,7 @@ _PLAIN_OPTIONS = {
 }
 """Options that have the same value as a field of the choices."""
 _COUNTS = ("at_once", "simultaneous_migrations")
-"""Those of them that aren't flags."""
+"""The plain options that aren't flags."""
 _LARGEST_COUNT = 2**31
 _SCALED_OPTIONS = {
     "install_minutes": ("install_seconds", 60.0),
@@ -424,7 +424,7 @@ class LabMaintenancePlan:
 
     @property
     def duration_seconds(self) -> float | None:
-        """How long it takes with the lab's own seed, and so in a rehearsal. None: it doesn't complete."""
+        """How long the night takes with the lab's own seed, and so in a rehearsal. None: it doesn't complete."""
         if self.forecast.night.is_completed:
             return self.forecast.night.seconds
         return None
@@ -440,7 +440,7 @@ class LabMaintenancePlan:
 
     @property
     def speed_range_seconds(self) -> tuple[float, float] | None:
-        """The same, widened where a real cluster's speed is a guess. None: no speed is."""
+        """The shortest and the longest duration, widened where a real cluster's speed is a guess. None: no speed is."""
         ends = self.forecast.outer_range_ns
         start_ns = self.forecast.start_ns
         if ends is None or self.forecast.night.move_range is None:

@@ -32,7 +32,7 @@ class LabReading(Reading, frozen=True, gc=True, dict=True):
 
     @property
     def findings(self) -> tuple[Finding, ...]:
-        """What its import couldn't read or had to assume."""
+        """What the reading's import couldn't read or had to assume."""
         return findings_of(self)
 
     def __repr__(self) -> str:

@@ -25,7 +25,7 @@ class WorkInProgress(ABC):
     @property
     @abstractmethod
     def record(self) -> Task | Operation:
-        """Its full current record."""
+        """The full current record of the task or operation."""
 
     @property
     def state(self) -> str:
@@ -34,17 +34,17 @@ class WorkInProgress(ABC):
 
     @property
     def has_ended(self) -> bool:
-        """Whether it has finished."""
+        """Whether the task or operation has finished."""
         return self.record.state.has_ended
 
     @property
     def has_succeeded(self) -> bool:
-        """Whether it has succeeded."""
+        """Whether the task or operation has succeeded."""
         return self.record.state is TaskState.SUCCEEDED
 
     @property
     def message(self) -> str:
-        """Its progress, or why it finished as it did."""
+        """The progress of the work, or why it finished as it did."""
         return self.record.message
 
     @property

@@ -29,7 +29,7 @@ class Environment:
 
     @property
     def python(self) -> Path:
-        """Its Python interpreter."""
+        """The environment's Python interpreter."""
         return self.programs / ("python.exe" if sys.platform == "win32" else "python")
 
     @property
@@ -70,7 +70,7 @@ class Environment:
         self._stamp.write_text(json.dumps(stamp), encoding="utf-8")
 
     def _is_usable(self) -> bool:
-        """Return whether its Python exists and still has the version that it was created with."""
+        """Return whether the environment's Python exists and still has the version that it was created with."""
         try:
             lines = (self.folder / "pyvenv.cfg").read_text(encoding="utf-8").splitlines()
         except OSError:

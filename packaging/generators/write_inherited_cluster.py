@@ -57,7 +57,7 @@ class Family(NamedTuple):
     vcpus: int
     memory_gib: int
     data_gib: int
-    """What it stores besides its system disk."""
+    """What each VM stores besides its system disk."""
     rhythm: Rhythm
     cpu_share: float
     iops: int

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 IDENTIFIER = "io.github.hvgui.hvgui"
-"""The same name as that of the AppStream component."""
+"""The bundle's identifier, which is also that of the AppStream component."""
 _FILES = (("lab", "hvlab", "Editor"), ("recording", "hvrec", "Viewer"))
 """The kinds of files that hvgui opens, each with its extension and with what hvgui does to it."""
 

@@ -40,7 +40,7 @@ class Policy(enum.Enum):
     """Whether a plan spreads the load over all nodes or uses as few nodes as possible."""
 
     SPREAD = "spread"
-    """The same load for every node."""
+    """Every node gets the same load."""
     PACK = "pack"
     """As few nodes as can host everything, so that the others can be turned off."""
 
@@ -90,7 +90,7 @@ class PowerSaving(msgspec.Struct, frozen=True, omit_defaults=True):
     """The settings of power optimization."""
 
     is_on: bool = False
-    """It acts only while the load watch is automatic."""
+    """Power optimization acts only while the load watch is automatic."""
     from_hour: float | None = None
     """Hours of the lab's day in which nodes may be off (past midnight if they end before they begin); None: all."""
     until_hour: float | None = None
@@ -266,7 +266,7 @@ class PowerCourse(msgspec.Struct, frozen=True, omit_defaults=True):
     node: NodeId | None = None
     """The node that is being emptied."""
     reason: str = ""
-    """Why it is being emptied."""
+    """Why the node is being emptied."""
     changed_ns: int = -1
     """When a node was last turned on."""
     tried_ns: int = -1

@@ -103,7 +103,7 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     gaps: FactGaps = FactGaps()
     node_drives: tuple[NodeDrive, ...] = ()
     is_standalone: bool = False
-    """Whether it was read that this is one host without a cluster. It then has one node, and that node's name."""
+    """Whether the inventory is that of one host without a cluster. It then has one node, and that node's name."""
 
     def __post_init__(self) -> None:
         """Use the heartbeat settings of the release if the cluster has none."""

@@ -30,11 +30,11 @@ class AffinityKind(enum.Enum):
     """`RuleType` of `New-ClusterAffinityRule`."""
 
     SAME_NODE = "same node"
-    """They move together."""
+    """The rule's VMs move together."""
     DIFFERENT_NODE = "different node"
     """A VM that finds no other node stays off."""
     SAME_FAULT_DOMAIN = "same fault domain"
-    """They stay in one site, or in one rack: see `rules.quorum`."""
+    """The rule's VMs stay in one site, or in one rack: see `rules.quorum`."""
     DIFFERENT_FAULT_DOMAIN = "different fault domain"
 
     @property
@@ -147,9 +147,9 @@ class StartupSetting(enum.Enum):
     """When the next sets can start."""
 
     DELAY = "delay"
-    """Its VMs are starting."""
+    """The set's VMs are starting."""
     ONLINE = "online"
-    """They run."""
+    """The set's VMs run."""
 
 
 class GroupSet(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -161,11 +161,11 @@ class GroupSet(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Sets that start before it."""
     startup: StartupSetting = StartupSetting.DELAY
     startup_count: int = 0
-    """How many of its VMs have to reach that state. 0: all."""
+    """How many of the set's VMs have to reach the state of its startup setting. 0: all."""
     startup_delay_seconds: float = 20.0
     """How long the next sets wait after that."""
     is_global: bool = False
-    """It starts before all sets that aren't global."""
+    """The set starts before all sets that aren't global."""
 
 
 class GroupSets(msgspec.Struct, frozen=True, omit_defaults=True):

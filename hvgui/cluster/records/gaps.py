@@ -129,7 +129,7 @@ class Topic(enum.Enum):
     GROUP_SETS = "group sets"
     MIGRATION_SETTINGS = "migration settings"
     LIVE_MIGRATION = "live migration"
-    """Whether it works at all, although a node has turned it off."""
+    """Whether live migration works at all, although a node has turned it off."""
     QUORUM = "quorum"
     """Whether there is a witness, and which."""
     WITNESS_STATE = "witness state"
@@ -157,7 +157,7 @@ class Topic(enum.Enum):
     NUMA = "numa"
     """Whether VMs that exceed a NUMA node run on nodes without NUMA spanning."""
     NUMA_NODES = "numa nodes"
-    """How large they are, and whether VMs may span them."""
+    """How large the NUMA nodes are, and whether VMs may span them."""
     SERVICES = "services"
     ADAPTER_STATES = "adapter states"
     RECENT_ERRORS = "recent errors"
@@ -207,7 +207,7 @@ class GapCause(enum.Enum):
     FAILED = "failed"
     """The collector asked for it, and the query failed."""
     MISSING = "missing"
-    """It is essential, and the file doesn't have it."""
+    """The fact is essential, and the file doesn't have it."""
     UNCLEAR = "unclear"
     """The file contradicts itself, and the import had to choose."""
     NOT_ASKED = "not asked"
@@ -256,7 +256,7 @@ class LastKnown(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def date(self) -> datetime | None:
-        """Return when it was read, if that is known."""
+        """Return when the fact was read, if that is known."""
         try:
             return datetime.fromisoformat(self.read_at)
         except ValueError:
@@ -368,12 +368,12 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     kind: BadState
     name: str = ""
-    """Its object, unless that is a VM or the cluster."""
+    """The fault's object, unless that is a VM or the cluster."""
     vm: VmId | None = None
     state: str = ""
     """What Windows calls the state. For a fault in its logs: lines of plain text on what they have."""
     part: str = ""
-    """What it concerns within or beside its object: a service, an adapter, a volume or an address."""
+    """What the fault concerns within or beside its object: a service, an adapter, a volume or an address."""
     amount: int = 0
     """A count, bytes or seconds, depending on its kind."""
     usual_amount: int = 0
@@ -446,9 +446,9 @@ class RecordFact(enum.Enum):
     GUEST_SYSTEM = "operating system"
     VM_ID = "ID"
     DISK_LIST = "disks"
-    """Whether it has any disks at all."""
+    """Whether a VM has any disks at all."""
     CHECKPOINT_LIST = "checkpoints"
-    """Whether it has any checkpoints at all."""
+    """Whether a VM has any checkpoints at all."""
     # Of a VM or one disk
     FILE_SIZES = "sizes of the disk files"
     # Of a node
@@ -497,7 +497,7 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     offline_volumes: tuple[VolumeId, ...] = ()
     """The volumes that were read as offline. The lab lacks the cause, so it can always bring them online."""
     failed_links: tuple[tuple[NodeId, NetworkId], ...] = ()
-    """The same for the links that were read as down."""
+    """The links that were read as down. The lab lacks the cause, so it can always restore them."""
 
     @property
     def is_partial(self) -> bool:

@@ -24,7 +24,7 @@ class GuestHeartbeat(enum.Enum):
     APPLICATION_CRITICAL = "application critical"
     ERROR = "error"
     NO_CONTACT = "no contact"
-    """It has never answered, or doesn't have the service."""
+    """The guest has never answered, or doesn't have the service."""
     LOST = "lost"
     DISABLED = "disabled"
 
@@ -38,7 +38,7 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     uptime_seconds: int | None = None
     """The uptime at the moment when the inventory was read."""
     started_ns: int | None = None
-    """When it started, by the last poll. This is a time on the followed cluster's clock, not on that of a lab."""
+    """When the VM started, by the last poll. This is a time on the followed cluster's clock, not on that of a lab."""
     are_checkpoints_read: bool = False
     are_vlans_read: bool = False
     trunk_vlans: tuple[tuple[int, int], ...] = ()

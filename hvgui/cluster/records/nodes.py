@@ -43,11 +43,11 @@ class ServiceState(enum.Enum):
     RUNNING = "running"
     """For a node that is down, this means that the service starts automatically with the node."""
     HUNG = "hung"
-    """It isn't responding. Heartbeats come from the kernel and continue until the kernel notices."""
+    """The service isn't responding. Heartbeats come from the kernel and continue until the kernel notices."""
     STOPPED = "stopped"
     """A user has stopped it. Together with `NodeState.DOWN`, this means that the node itself has power."""
     CRASHED = "crashed"
-    """It has ended unexpectedly. Windows starts it again a minute later; until then its node is ISOLATED."""
+    """The service has ended unexpectedly. Windows starts it again a minute later; until then its node is ISOLATED."""
 
 
 class DrainState(enum.Enum):
@@ -119,13 +119,13 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     model: str = ""
     service: ServiceState = ServiceState.RUNNING
     is_unnoticed: bool = False
-    """Whether it has failed and the cluster doesn't know yet, because its heartbeats have only just stopped."""
+    """Whether the node has failed and the cluster doesn't know yet, because its heartbeats have only just stopped."""
     has_vote: bool = True
     """Dynamic quorum: False while its vote is withdrawn."""
     is_member: bool = True
     """False: a server that has been evicted, or never was added."""
     resumes_paused: bool = False
-    """It was paused when it left, and is paused when it comes back."""
+    """The node was paused when it left, and is paused when it comes back."""
     drain: DrainState = DrainState.NONE
     hardware_virtualisation: bool = True
     """Whether Intel VT or AMD-V is present and turned on in the firmware. Without it, Hyper-V can't start VMs."""
@@ -135,11 +135,11 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     virtualisation_at_start: bool | None = None
     """A changed firmware setting, which takes effect at the node's next start. None: no change."""
     blocks_cluster_traffic: bool = False
-    """Its firewall lets no heartbeats through, in or out."""
+    """The node's firewall lets no heartbeats through, in or out."""
     set_up_wrongly: tuple[str, ...] = ()
     """Deliberate misconfigurations: see `misconfigurations`."""
     saving_since_ns: int | None = None
-    """Since when it has been off to save power. None: it is on, or off for another reason."""
+    """Since when the node has been off to save power. None: it is on, or off for another reason."""
     isolated_since_ns: int | None = None
     """Since when the cluster has considered it isolated, so that its VMs stay on it (see `failover`).
 
@@ -149,7 +149,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     isolations_ns: tuple[int, ...] = ()
     """The times at which the others lost communication with it, isolated or not, that still count for a quarantine."""
     quarantined_until_ns: int | None = None
-    """Until when it is excluded from the cluster, except to move its VMs away. None: it isn't quarantined.
+    """Until when the node is excluded from the cluster, except to move its VMs away. None: it isn't quarantined.
 
     Negative, only in the record for a new simulation: the quarantine began so long before that.
     """
@@ -162,7 +162,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     gpu_count: int = 0
     """Graphics processors that it has for VMs."""
     gpu_name: str = ""
-    """Their make and model."""
+    """The make and model of the node's graphics processors."""
     gpu_partitions: int = 0
     """Parts into which each of them is divided; 0: VMs get them whole."""
     migration_networks: tuple[NetworkId, ...] | None = None
@@ -177,7 +177,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     tpm_certificates: tuple[str, ...] | None = None
     """The thumbprints of the certificates for virtual TPMs whose private keys it has. None: any TPM works here."""
     virtual_sans: tuple[str, ...] | None = None
-    """Its virtual Fibre Channel SANs that have a port. None: it has any that a VM needs."""
+    """The node's virtual Fibre Channel SANs that have a port. None: it has any that a VM needs."""
     unanswered_since_ns: int | None = None
     """A node of a followed cluster whose Hyper-V is silent: when it answered last. Its VMs are as they were then."""
     numa_nodes: tuple[NumaNode, ...] = ()
@@ -191,11 +191,11 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     default_disk_folder: str = ""
     """Hyper-V's default folder for virtual disks, which can also be on shared storage. Empty: it wasn't read."""
     default_vm_folder: str = ""
-    """The same for the configurations of VMs."""
+    """Hyper-V's default folder for the configurations of VMs. Empty: it wasn't read."""
 
     @property
     def place(self) -> str:
-        """Return its site, rack and chassis names, separated by commas."""
+        """Return the node's site, rack and chassis names, separated by commas."""
         return ", ".join(filter(None, (self.site, self.rack, self.chassis)))
 
     @property

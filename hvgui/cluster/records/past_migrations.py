@@ -55,14 +55,17 @@ class PastMigrations(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     within_share: float | None = None
     """How far `WITHIN_QUANTILE` of the forecasts are from the real time, at most. None: hvgui isn't calibrated."""
     uncalibrated_within_share: float | None = None
-    """The same for the forecasts that hvgui would make without calibration."""
+    """The value of `within_share` for the forecasts that hvgui would make without calibration."""
     release: str = ""
     transport: Transport | None = None
     """What the cluster had when hvgui was calibrated. The accuracy says nothing about another release or transport."""
     write_factor: float = 1.0
     """By how much the calibration has changed the speed at which guests write to their memory."""
     unfinished: tuple[UnfinishedMigration, ...] = ()
-    """They may have failed or been canceled, or their ends may be in a log that wasn't read."""
+    """Migrations without a logged end.
+
+    They may have failed or been canceled, or their ends may be in a log that wasn't read.
+    """
     failed: tuple[UnfinishedMigration, ...] = ()
     """Those with a logged error that the VM's own settings don't explain. Some are known only by that error."""
 

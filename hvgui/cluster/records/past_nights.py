@@ -47,7 +47,7 @@ class PastStep(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     @property
     def end_seconds(self) -> float:
-        """Return when it ended."""
+        """Return when the step ended."""
         return self.start_seconds + self.seconds
 
 
@@ -55,11 +55,11 @@ class PastResync(msgspec.Struct, frozen=True, gc=False):
     """The storage resync of a node after its restart: the writes that its drives missed, and how long it took."""
 
     left: str
-    """When its drives began to miss writes, in ISO 8601."""
+    """When the node's drives began to miss writes, in ISO 8601."""
     away_seconds: float
     missed_bytes: float
     seconds: float
-    """Until it had caught up, also while VMs moved back."""
+    """The time until the node had caught up, also while VMs moved back."""
     written_bytes: float | None = None
     """What guests wrote to all volumes while it was away, without copies."""
 
@@ -96,7 +96,7 @@ class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
     repaired_first: bool = True
     """Whether VMs moved back after the storage repair, instead of during it."""
     last_evening: str = ""
-    """When its last part began, if it was spread over several."""
+    """When the night's last part began, if it was spread over several."""
     timings_before: MigrationTimings | None = None
     """Timings calibrated on earlier live migrations only, so that the night's own don't flatter its forecast."""
     migrations_before: int = 0
@@ -110,7 +110,7 @@ class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def start(self) -> datetime:
-        """Return when its first step began."""
+        """Return when the night's first step began."""
         return datetime.fromisoformat(self.began)
 
     @property

@@ -75,19 +75,19 @@ class VmSize(msgspec.Struct, frozen=True, array_like=True, gc=False):
     name: str
     guid: str
     memory_bytes: int
-    """What it has while it runs, or else its startup memory."""
+    """The memory that the VM has while it runs, or else its startup memory."""
     vcpus: int
     disk_bytes: int
     """The size of its disks as the guest sees them."""
     file_bytes: int
-    """What its disk files and checkpoints take."""
+    """The space that the VM's disk files and checkpoints take."""
 
 
 class ObjectFacts(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """What is compared of one object. A fact that wasn't read is left out, so that it can't look like a change."""
 
     what: str
-    """Its kind, such as `node` or `VM`."""
+    """The object's kind, such as `node` or `VM`."""
     key: str
     """What identifies it among those of its kind in another reading."""
     name: str
@@ -150,7 +150,7 @@ class Reading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def name(self) -> str:
-        """Return its date and time as people see it: `2026-11-25 08:00`."""
+        """Return the reading's date and time as people see it: `2026-11-25 08:00`."""
         return self.collected[:16].replace("T", " ") or "No date"
 
     @property
@@ -171,11 +171,11 @@ class DailySeries(msgspec.Struct, frozen=True, gc=False):
     """A series of the cluster's performance history, with a value for each day."""
 
     name: str
-    """Its name in Windows, in lower case: `volume.size.available`."""
+    """The name of the series in Windows, in lower case: `volume.size.available`."""
     subject: str
     """The name of its node or volume, in lower case. Empty: the cluster."""
     first_ordinal: int
-    """Its first day, as `date.toordinal` counts."""
+    """The first day of the series, as `date.toordinal` counts."""
     packed: bytes
     """Little-endian 32-bit floats. A gap isn't a number."""
 
@@ -186,11 +186,11 @@ class DailySeries(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def last_ordinal(self) -> int:
-        """Return its last day."""
+        """Return the last day of the series."""
         return self.first_ordinal + len(self.packed) // _FLOAT_BYTES - 1
 
     def by_day(self) -> dict[date, float]:
-        """Return its values, the oldest first, without gaps."""
+        """Return the daily values, the oldest first, without gaps."""
         values = enumerate(struct.iter_unpack("<f", self.packed), start=self.first_ordinal)
         return {date.fromordinal(day): value for day, (value,) in values if not math.isnan(value)}
 

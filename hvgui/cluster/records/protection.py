@@ -53,7 +53,7 @@ class CertificateCopy(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     node_name: str
     is_present: bool
     valid_seconds: int | None = None
-    """Until it expires; negative if it has. None: that isn't known."""
+    """The time until the certificate expires; negative if it has. None: that isn't known."""
 
 
 class Replication(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -87,7 +87,7 @@ class DiskChain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     hidden_links: int = 0
     """How many differencing files these are."""
     unlisted_files: int = 0
-    """How many of them a checkpoint has left."""
+    """How many of the differencing files a checkpoint has left."""
     missing_path: str = ""
     """A parent that couldn't be opened."""
     parents: tuple[str, ...] = ()
@@ -99,7 +99,7 @@ class VmProtection(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     replication: Replication | None = None
     is_unreplicated: bool = False
-    """Whether it is known to have no replication."""
+    """Whether the VM is known to have no replication."""
     backup_age_seconds: int | None = None
     """Since the last backup that Hyper-V knows of. None: it knows of none, or that wasn't read."""
     is_backing_up: bool = False
@@ -107,9 +107,9 @@ class VmProtection(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     has_unread_chain: bool = False
     """Whether the parents of a differencing disk weren't followed to their end."""
     has_unread_checkpoints: bool = False
-    """Whether it runs on a checkpoint's file, and its checkpoints weren't read."""
+    """Whether the VM runs on a checkpoint's file, and its checkpoints weren't read."""
     has_unread_events: bool = False
-    """Whether it runs on a checkpoint's file, and the events that tell of failed checkpoints weren't read."""
+    """Whether the VM runs on a checkpoint's file, and the events that tell of failed checkpoints weren't read."""
     failed_checkpoint_age_seconds: int | None = None
     """Since a checkpoint failed halfway. None: none is known to have."""
     borrowed_files: tuple[tuple[Slot, str], ...] = ()

@@ -56,13 +56,13 @@ class PlanStep(enum.Enum):
     """Volumes of the pool are being repaired, so it can't be drained yet."""
     DRAINING = "draining"
     INSTALLING = "installing"
-    """It is up and paused while it gets its updates. In an upgrade, it is away."""
+    """The node is up and paused while it gets its updates. In an upgrade, it is away."""
     RESTARTING = "restarting"
-    """It shuts down, boots and joins the cluster."""
+    """The node shuts down, boots and joins the cluster."""
     REPAIRING = "repairing"
-    """It has been resumed, and the pool copies what its drives have missed."""
+    """The node has been resumed, and the pool copies what its drives have missed."""
     RETURNING = "returning"
-    """It has been resumed, and its VMs move back or start again."""
+    """The node has been resumed, and its VMs move back or start again."""
 
     @property
     def keeps_node_out(self) -> bool:
@@ -86,22 +86,25 @@ class Unmovable(enum.Enum):
 
     STOP_PLAN = "stop-plan"
     SHUT_DOWN = "shut-down"
-    """They are shut down for the turn of their node, and started on it again."""
+    """The VMs are shut down for the turn of their node, and started on it again."""
     SAVE = "save"
-    """Likewise, but they are saved. A VM with a GPU of its own can't be, and is shut down."""
+    """The VMs are saved for the turn of their node, and started on it again.
+
+    A VM with a GPU of its own can't be, and is shut down.
+    """
 
 
 class NodeOutcome(enum.Enum):
     """What has become of a node in a plan."""
 
     PENDING = "pending"
-    """Its turn hasn't begun."""
+    """The node's turn hasn't begun."""
     RUNNING = "running"
     DONE = "done"
     FAILED = "failed"
     """The plan stopped because of this node."""
     NOT_BACK = "not-back"
-    """It didn't come back from its restart in time, which stopped the plan."""
+    """The node didn't come back from its restart in time, which stopped the plan."""
     CANCELLED = "cancelled"
     """The plan was canceled during its turn, or stopped because of another node."""
 
@@ -120,7 +123,10 @@ class NodeTurn(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     node: NodeId
     steps: tuple[StepTime, ...] = ()
-    """In their order. Between them, the node may wait for others of its batch, or for VMs to stop or start."""
+    """The steps of the turn, in order.
+
+    Between them, the node may wait for others of its batch, or for VMs to stop or start.
+    """
     outcome: NodeOutcome = NodeOutcome.PENDING
     message: str = ""
     """Why the plan stopped at this node."""
@@ -144,12 +150,12 @@ class NodeTurn(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def began_ns(self) -> int | None:
-        """Return when its first step began. None: it hasn't."""
+        """Return when the node's first step began. None: it hasn't."""
         return self.steps[0].began_ns if self.steps else None
 
     @property
     def ended_ns(self) -> int | None:
-        """Return when its last step ended. None: its turn isn't over."""
+        """Return when the node's last step ended. None: its turn isn't over."""
         if self.steps and self.outcome is not NodeOutcome.RUNNING:
             return self.steps[-1].ended_ns
         return None
@@ -177,7 +183,7 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     began_ns: int = 0
     step_since_ns: int = 0
     message: str = ""
-    """Why it failed, as a sentence."""
+    """Why the plan failed, as a sentence."""
     saved: tuple[VmId, ...] = ()
     """VMs that are not clustered and were saved for a restart of their node: they start again with it."""
     release: str = ""
@@ -266,7 +272,7 @@ class Chaos(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     last_fault: int = 0
     """The number of the most recent failure."""
     since_ns: int = 0
-    """When it began."""
+    """When random failures were turned on."""
 
     @property
     def all_kinds(self) -> tuple[FaultKind, ...]:

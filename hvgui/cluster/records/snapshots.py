@@ -65,17 +65,20 @@ class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     seen_features: tuple[str, ...] = ()
     processor_compatibility: bool = False
     is_deleted: bool = False
-    """Whether it is gone from the tree. Its files are waiting to be merged, or other files depend on them."""
+    """Whether the snapshot is gone from the tree. Its files are waiting to be merged, or other files depend on them."""
     held: HeldSettings | None = None
     """None in labs of older versions, where applying the snapshot leaves these settings unchanged."""
     taken_of: TakenOf | None = None
     """None in labs of older versions: see `state_of`."""
     is_put_off: bool = False
-    """Whether its merge was canceled. It then starts on request, or the next time its VM stops."""
+    """Whether the snapshot's merge was canceled. It then starts on request, or the next time its VM stops."""
     is_short: bool = False
-    """Whether its merge is waiting for space and that has been reported."""
+    """Whether the snapshot's merge is waiting for space and that has been reported."""
     created: str = ""
-    """When it was taken on the real cluster, in ISO 8601. Empty: it was taken in the lab, or the date isn't known."""
+    """When the snapshot was taken on the real cluster, in ISO 8601.
+
+    Empty: it was taken in the lab, or the date isn't known.
+    """
     purpose: CheckpointPurpose | None = None
     """None: it was taken in the lab, or its type wasn't read."""
     is_automatic: bool = False

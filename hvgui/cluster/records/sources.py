@@ -18,15 +18,15 @@ class Source(enum.Enum):
     READ = "read"
     """Windows reported it."""
     MEASURED = "measured"
-    """It was observed for some time: a sample, the performance history, or past migrations."""
+    """The value was observed for some time: a sample, the performance history, or past migrations."""
     ESTIMATED = "estimated"
-    """It was derived from other values of this cluster."""
+    """The value was derived from other values of this cluster."""
     ASSUMED = "assumed"
-    """It is a default."""
+    """The value is a default."""
     ENTERED = "entered"
-    """It was set in the lab."""
+    """The value was set in the lab."""
     FAILED = "failed"
-    """It should have been read: its query failed, its value can't be used, or it's essential and missing."""
+    """The value should have been read: its query failed, its value can't be used, or it's essential and missing."""
     NOT_ASKED = "not asked"
     """The inventory doesn't have it, and nothing says that it should."""
     UNANSWERED = "unanswered"
@@ -98,7 +98,7 @@ class Origin(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 MEASURED_WEEK = Origin(Source.MEASURED, "a week of history")
 """A load of which all seven days were measured."""
 RECORDED_WEEK = Origin(Source.MEASURED, "a week in the recording")
-"""The same, if hvgui has recorded them."""
+"""A load of which hvgui has recorded all seven days."""
 WHOLE_WEEKS = (MEASURED_WEEK, RECORDED_WEEK)
 SIZED_FOR_TABLE = Origin(Source.ASSUMED, "as large as the disks need")
 """The size of a volume that was planned for the VMs of a table. Its share in use is part of that plan."""
@@ -110,7 +110,7 @@ class SharedOrigin(msgspec.Struct, frozen=True, gc=False):
     input: Input
     origin: Origin
     subjects: tuple[int, ...]
-    """Their numbers in ascending order: see `rules.knowledge.sources.subject_of`."""
+    """The numbers of the objects in ascending order: see `rules.knowledge.sources.subject_of`."""
     values: tuple[float, ...]
     """For each of them, a number that stands for the imported value."""
 

@@ -169,7 +169,7 @@ class TimedJob(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def bytes_per_second(self) -> float:
-        """Return its speed."""
+        """Return the job's speed."""
         return self.size_bytes / self.seconds
 
 
@@ -183,7 +183,7 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     latency_seconds: float = 0.0005
     up: bool = True
     persistent_reservations: bool = True
-    """Whether its LUNs take SCSI-3 persistent reservations, by which a cluster keeps a disk for its owner."""
+    """Whether the SAN's LUNs take SCSI-3 persistent reservations, by which a cluster keeps a disk for its owner."""
     network: NetworkId | None = None
     """The cluster's network that iSCSI shares with everything else on it. None: the SAN has a network of its own."""
     site: str = ""
@@ -194,9 +194,9 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     rack: str = ""
     """The rack within its site."""
     is_pool: bool = False
-    """It stands for the pool of Storage Spaces Direct: see `records.storage_pool`."""
+    """The SAN stands for the pool of Storage Spaces Direct: see `records.storage_pool`."""
     odx: bool | None = None
-    """Whether it writes zeros and copies files itself (Offloaded Data Transfer).
+    """Whether the SAN writes zeros and copies files itself (Offloaded Data Transfer).
 
     None: nobody has said so. A made-up SAN then lacks it, and for a real one it's unknown.
     """
@@ -207,7 +207,7 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def place(self) -> str:
-        """Return its site and rack names, separated by a comma."""
+        """Return the SAN's site and rack names, separated by a comma."""
         return ", ".join(filter(None, (self.site, self.rack)))
 
 
@@ -290,9 +290,9 @@ class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Path of an SMB 3 share, `\\\\server\\share`. Every node with power reaches it by itself, a
     member of the cluster or not, so its coordinator is ignored. Empty: it is a Cluster Shared Volume."""
     is_use_estimated: bool = False
-    """Whether it was planned from a table without the used space of some disks, which then count as half full."""
+    """Whether the volume was planned from a table without the used space of some disks. They count as half full."""
     is_size_assumed: bool = False
-    """Whether it was planned without a given capacity, and made as large as its disks need."""
+    """Whether the volume was planned without a given capacity, and made as large as its disks need."""
     file_system: FileSystem | None = None
     """None: it wasn't read or chosen. `rules.offloading.file_system_of` then gives the usual one."""
     system_drive: str = "C:"
@@ -322,7 +322,7 @@ class NodeDrive(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     file_system: FileSystem | None = None
     """None: it wasn't read, or is neither NTFS nor ReFS."""
     is_entered: bool = False
-    """Whether its space was entered in the lab."""
+    """Whether the drive's space was entered in the lab."""
     copy_speeds: tuple[float, ...] = ()
     """The bytes per second of earlier copies on the real drive, which were entered."""
     timed_jobs: tuple[TimedJob, ...] = ()

@@ -48,7 +48,7 @@ class DriveState(WordedState):
 
     OK = "ok"
     FAILED = "failed"
-    """It doesn't respond, and the pool waits for it to come back."""
+    """The drive doesn't respond, and the pool waits for it to come back."""
     RETIRED = "retired"
     """The pool has given it up, and rebuilds its data on other drives."""
 
@@ -58,11 +58,11 @@ class Drive(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     node: NodeId
     number: int
-    """Its slot in the node, from 1."""
+    """The drive's slot in the node, from 1."""
     media: Media = Media.SSD
     size_bytes: int = USUAL_DRIVE_BYTES
     is_cache: bool = False
-    """Whether it caches for the other drives of its node, and adds no capacity."""
+    """Whether the drive caches for the other drives of its node, and adds no capacity."""
     state: DriveState = DriveState.OK
     failed_ns: int | None = None
     model: str = ""
@@ -90,7 +90,7 @@ class Resiliency(enum.Enum):
 
     @property
     def title(self) -> str:
-        """Return its name as a label."""
+        """Return the name of the resiliency as a label."""
         return self.value.capitalize()
 
     @property
@@ -151,7 +151,7 @@ class Health(WordedState):
 
     HEALTHY = "healthy"
     DEGRADED = "degraded"
-    """It is online without some of its copies, and nothing is being repaired."""
+    """The volume is online without some of its copies, and nothing is being repaired."""
     REPAIRING = "repairing"
     OFFLINE = "offline"
 
@@ -179,7 +179,7 @@ class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     lun: LunId
     resiliency: Resiliency
     footprint_bytes: int
-    """What it takes of the drives, with all copies."""
+    """The space that the volume takes on the drives, with all copies."""
     mirror_share: float = USUAL_MIRROR_SHARE
     """The share of its size that is a mirror, with mirror-accelerated parity."""
     repairs: tuple[Repair, ...] = ()
@@ -190,11 +190,11 @@ class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     thin_base_bytes: int = 0
     """What a thin volume takes besides that. It's negative if an inventory shows less than its files would take."""
     spans_racks: bool = False
-    """Whether it's known to keep its copies in different racks."""
+    """Whether the volume is known to keep its copies in different racks."""
 
     @property
     def is_thin(self) -> bool:
-        """Return whether it takes space of the pool as it fills."""
+        """Return whether the volume takes space of the pool as it fills."""
         return self.thin_factor > 0.0
 
     def full_bytes(self, size_bytes: int) -> int:
@@ -256,7 +256,7 @@ class Rebalance(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def total_bytes(self) -> float:
-        """Return how much it moves in all."""
+        """Return how much data the rebalance moves in all."""
         return sum(size for _, _, size in self.drives)
 
     @property
@@ -281,7 +281,7 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     assumed: str = ""
     """What an inventory didn't say about the pool, and what was assumed instead, as sentences."""
     drained: tuple[NodeId, ...] = ()
-    """Those of `in_maintenance` for which a drain began the mode. It ends when they are resumed."""
+    """The nodes in `in_maintenance` for which a drain began the mode. It ends when they are resumed."""
     fit: ResyncFit | None = None
     rebalance: Rebalance | None = None
 

@@ -138,7 +138,7 @@ class AddedDisks(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     disks: tuple[VirtualDisk, ...] = ()
     created: tuple[VirtualDisk, ...] = ()
-    """Those of the disks whose files are new."""
+    """The added disks whose files are new."""
     controllers: int = 0
     formats: bool = False
     """Whether the guest formats any of them."""
@@ -238,7 +238,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def is_start(self) -> bool:
-        """Return whether it's starting its VM on request, which the second half of a restart also does."""
+        """Return whether the task is starting its VM on request, which the second half of a restart also does."""
         if self.kind is TaskKind.MEMORY_RESTART:
             return self.phase not in (Phase.SHUTTING_DOWN, Phase.MERGING)
         return self.kind is TaskKind.START
@@ -281,7 +281,7 @@ class Operation(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     state: TaskState = TaskState.RUNNING
     ended_ns: int | None = None
     message: str = ""
-    """How it ended, in whole sentences."""
+    """How the operation ended, in whole sentences."""
 
 
 class Operations(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -25,7 +25,7 @@ class NetworkAdapter(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     static_mac: bool = False
     """False: the address is dynamic, and the VM gets a new one when it next starts on another node."""
     real_id: str = ""
-    """Its `Id` in Hyper-V. Empty: it was added in the lab, or its ID wasn't read."""
+    """The adapter's `Id` in Hyper-V. Empty: it was added in the lab, or its ID wasn't read."""
 
 
 class Guest(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -292,9 +292,9 @@ class HostDevice(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     kind: DeviceKind
     name: str
-    """Its display name: `NVIDIA A2`."""
+    """The device's display name: `NVIDIA A2`."""
     is_gpu: bool = True
-    """Whether it's a graphics processor, of which the VM needs one on every node."""
+    """Whether the device is a graphics processor, of which the VM needs one on every node."""
 
 
 def first_level_of(kind: DeviceKind, *, is_clustered: bool) -> int:
@@ -356,7 +356,7 @@ class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache
         return self.usual
 
     def times(self, ratio: float) -> LoadCurve:
-        """Return the same pattern with all its values multiplied."""
+        """Return a copy of the curve with all its values multiplied."""
         recorded = tuple(value * ratio for value in self.recorded)
         return msgspec.structs.replace(self, level=self.level * ratio, swing=self.swing * ratio, recorded=recorded)
 
@@ -420,5 +420,5 @@ class Clients(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     connections: int = 0
     guest_cluster: bool = False
-    """Whether it is a member of a guest cluster, whose heartbeat times out long before TCP does."""
+    """Whether the VM is a member of a guest cluster, whose heartbeat times out long before TCP does."""
     video: VideoStream | None = None

@@ -134,9 +134,9 @@ class ReadFault(enum.Enum):
     """Why a VM was down when its real cluster was read. It's kept until the VM runs again."""
 
     NO_ROOM = "no room"
-    """It was paused, and its disks had next to no space to grow."""
+    """The VM was paused, and its disks had next to no space to grow."""
     ROLE_FAILED = "role failed"
-    """Its role had failed, and nothing that was read says why."""
+    """The VM's role had failed, and nothing that was read says why."""
     CRITICAL = "critical"
     """Hyper-V had it in a critical state, such as Paused-Critical, and nothing that was read says why."""
 
@@ -190,30 +190,36 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     last_snapshot: int = 0
     """The highest number that has been used for a snapshot or a file based on one."""
     is_template: bool = False
-    """Whether it is a template, which is cloned and never started."""
+    """Whether the VM is a template, which is cloned and never started."""
     failover: FailoverPolicy = FailoverPolicy()
     anti_affinity: tuple[str, ...] = ()
     """`AntiAffinityClassNames`: VMs with a name in common are kept on different nodes if possible."""
     start_delay_seconds: float = 0.0
-    """How long its start is delayed after a failover, so that VMs that it needs start first."""
+    """How long the VM's start is delayed after a failover, so that VMs that it needs start first."""
     pending: str = ""
     """A sentence on why the cluster can't restart this failed VM. It starts automatically once that is resolved."""
     failed_over_ns: tuple[int, ...] = ()
     """The times of the failovers that still count."""
     is_failed: bool = False
-    """Whether it has failed too often. The cluster leaves it failed for an hour, or until a user starts or moves it."""
+    """Whether the VM has failed too often.
+
+    The cluster leaves it failed for an hour, or until a user starts or moves it.
+    """
     failed_ns: int = -1
-    """When it was left failed, while it still is."""
+    """When the VM was left failed, while it still is."""
     starts_again: bool = False
-    """Whether it was only temporarily off or saved (for a migration or a start) when that task failed.
+    """Whether the VM was only temporarily off or saved (for a migration or a start) when that task failed.
 
     The cluster then restarts it, from its saved state if it has one.
     """
     fails_back_to: NodeId | None = None
     """The preferred owner that it left in a failure or a drain. With failback, it returns there."""
     without_adapters: bool = False
-    """Its last adapter was removed. Otherwise a VM without adapters is one whose adapters aren't known: clients reach
-    it by the first network that allows client access."""
+    """The VM's last adapter was removed.
+
+    Otherwise a VM without adapters is one whose adapters aren't known: clients reach it by the first network that
+    allows client access.
+    """
     dvd: DvdImage | None = None
     """None: the DVD drive is empty. Of several discs, it is a local one if there is any: see `with_discs`."""
     services_off: tuple[IntegrationService, ...] = ()
@@ -222,19 +228,22 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     start_order: tuple[StartDevice, ...] = ()
     """Empty: the usual one of its generation, see `start_order_of`."""
     resiliency_seconds: float = 0.0
-    """How long it may stay with an isolated node (`ResiliencyPeriod`); 0: the cluster's setting."""
+    """How long the VM may stay with an isolated node (`ResiliencyPeriod`); 0: the cluster's setting."""
     storage_pause_seconds: float | None = None
-    """How long it stays paused without its disks (`AutomaticCriticalErrorActionTimeout`); None: the release's default;
-    0: it isn't paused (`AutomaticCriticalErrorAction` None), and its guest gives up its disks.
+    """How long the VM stays paused without its disks (`AutomaticCriticalErrorActionTimeout`).
+
+    None: the release's default. 0: it isn't paused (`AutomaticCriticalErrorAction` None), and its guest gives up its
+    disks.
     """
     preferred_site: str = ""
     """The site where it starts first after a failure; empty: the cluster's."""
     follows_storage_ns: int | None = None
-    """If it started outside its storage's site: the time of the next attempt to move there, or -1 to wait until a node
-    there accepts VMs again. None: it is in that site, or was moved elsewhere on purpose.
+    """When a VM that started outside its storage's site next tries to move there.
+
+    -1: it waits until a node there accepts VMs again. None: it is in that site, or was moved elsewhere on purpose.
     """
     version: float = 0.0
-    """Its configuration version; 0: that of the cluster's platform."""
+    """The VM's configuration version; 0: that of the cluster's platform."""
     devices: tuple[HostDevice, ...] = ()
     """The devices of its node that it uses."""
     checkpoints: CheckpointType | None = None
@@ -242,7 +251,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     role: str = ""
     """The name of its role in the cluster, where that isn't the VM's own name: see `role_name`."""
     lacks_room: bool = False
-    """Whether it is paused because one of its disks had no space to grow. A user has to resume it."""
+    """Whether the VM is paused because one of its disks had no space to grow. A user has to resume it."""
     minimum_features: bool = False
     """Processor compatibility shows it the fixed minimum of its manufacturer, as before 2025 (`MinimumFeatureSet`), and
     not what all nodes have in common."""
@@ -253,19 +262,19 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     more_dvds: tuple[DvdImage, ...] = ()
     """The discs in its other DVD drives."""
     local_files: tuple[LocalFile, ...] = ()
-    """What it keeps on a node's own disk, besides disks and discs."""
+    """What the VM keeps on a node's own disk, besides disks and discs."""
     tpm_guardians: tuple[TpmGuardian, ...] = ()
     """A node needs the certificates of one of them. Empty: it has no virtual TPM, or they aren't known."""
     virtual_sans: tuple[str, ...] = ()
     """The virtual SANs that its Fibre Channel adapters are connected to."""
     dvd_slots: tuple[Slot, ...] | None = None
-    """Where its DVD drives are, empty ones too. None: that wasn't read. See `rules/vms/vm_hardware.py`."""
+    """Where the VM's DVD drives are, empty ones too. None: that wasn't read. See `rules/vms/vm_hardware.py`."""
     are_controllers_read: bool = False
     """Whether `scsi_controllers` was read from a real cluster."""
     allows_nesting: bool | None = None
-    """Whether its guest can run Hyper-V (`ExposeVirtualizationExtensions`). None: that wasn't read."""
+    """Whether the VM's guest can run Hyper-V (`ExposeVirtualizationExtensions`). None: that wasn't read."""
     memory_status: ReportedMemoryStatus | None = None
-    """As it was read. None: it wasn't, or the VM wasn't running with Dynamic Memory then."""
+    """The memory status that Hyper-V reported. None: it wasn't read, or the VM wasn't running with Dynamic Memory."""
     unread_memory: UnreadMemory | None = None
     """Set while its memory is only assumed. No verdict then promises N-1 capacity."""
     reported: GuestReport = NOTHING_REPORTED
@@ -281,7 +290,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def has_unknown_fault(self) -> bool:
-        """Return whether it was read as down for an unknown cause. Then only a user starts or resumes it."""
+        """Return whether the VM was read as down for an unknown cause. Then only a user starts or resumes it."""
         return self.read_fault is not None and self.read_fault is not ReadFault.NO_ROOM
 
     @property

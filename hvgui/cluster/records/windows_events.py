@@ -8,7 +8,7 @@ import msgspec
 
 MAX_MESSAGE_CHARACTERS = 2_000
 GUEST_CRASH_EVENTS = frozenset({18539, 18540, 18550, 18560, 18580, 18590, 18602, 18604, 18610})
-"""Their messages can hold the guest's own data, and are never kept."""
+"""The IDs of guest crash events. Their messages can hold the guest's own data, and are never kept."""
 
 
 class WindowsLog(enum.Enum):

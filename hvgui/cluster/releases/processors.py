@@ -57,7 +57,10 @@ class Processor(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def supports_slat(self) -> bool:
-        """Return whether it has SLAT, even if turned off. Both vendors introduced it together with POPCNT."""
+        """Return whether the processor has SLAT, even if turned off.
+
+        Both vendors introduced it together with POPCNT.
+        """
         return self.slat or "popcnt" in self.features
 
 
@@ -75,7 +78,7 @@ class ProcessorModel(msgspec.Struct, frozen=True):
     features: tuple[str, ...]
     slat: bool
     virtualises: bool = True
-    """Whether it has Intel VT or AMD-V, which Hyper-V needs."""
+    """Whether the processor has Intel VT or AMD-V, which Hyper-V needs."""
     single_thread_cores: int = 0
 
     def processor(self, sockets: int | None = None) -> Processor:

@@ -136,7 +136,7 @@ class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
     idle_compression: float = 1.0
     """By how much compression shrinks pages that the guest doesn't write to."""
     busy_compression: float = 1.0
-    """The same for pages that it writes to."""
+    """By how much compression shrinks pages that the guest writes to."""
     compression_core_bytes_per_second: float = 300_000_000.0
     """How fast one logical processor of the source compresses memory. An estimate."""
     smb_bytes_per_second: float = 0.0
@@ -327,14 +327,14 @@ class Profile(msgspec.Struct, frozen=True):
 
     @property
     def has_automatic_checkpoints(self) -> bool:
-        """Return whether its VMs have that setting, which came with Windows 10 1709 and Windows Server 2019."""
+        """Return whether VMs can have automatic checkpoints, which came with Windows 10 1709 and Server 2019."""
         if self.is_desktop:
             return self.desktop_build >= _BUILD_OF_WINDOWS_10_1709
         return self.functional_level >= _LEVEL_OF_2019
 
     @property
     def is_desktop(self) -> bool:
-        """Return whether it's Windows 10 or 11, whose VMs share the memory with other programs."""
+        """Return whether the platform is Windows 10 or 11, whose VMs share the memory with other programs."""
         return self.desktop_build > 0
 
     @property

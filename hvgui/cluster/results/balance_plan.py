@@ -24,9 +24,9 @@ class PlannedMove(msgspec.Struct, frozen=True, gc=False):
     blackout_seconds: float
     memory_bytes: int
     on_the_way: bool = False
-    """Whether it only makes room, so that the VM moves again in a later round."""
+    """Whether the move only makes room, so that the VM moves again in a later round."""
     task: Task | None = None
-    """How it has ended when the plan was tried on a copy of the lab. None: its times are the planner's estimate."""
+    """How the move ended when the plan was tried on a copy of the lab. None: its times are the planner's estimate."""
 
     def as_tried(self, task: Task) -> PlannedMove:
         """Return the move with the times of its simulated task, if that has succeeded."""

@@ -71,7 +71,7 @@ class LimitedBy(enum.Enum):
 
     @property
     def title(self) -> str:
-        """Return it as a label."""
+        """Return the limiting resource as a label."""
         return "CPU" if self is LimitedBy.CPU else self.value.capitalize()
 
 
@@ -81,7 +81,7 @@ class NewVmSize(msgspec.Struct, frozen=True, gc=False):
     memory_bytes: int
     vcpus: int = 2
     disk_bytes: int = 0
-    """What its files take."""
+    """The space that the VM's files take."""
 
     @property
     def text(self) -> str:
@@ -250,7 +250,7 @@ class Runway(msgspec.Struct, frozen=True):
 
     @property
     def is_over(self) -> bool:
-        """Return whether it has run out already."""
+        """Return whether the resource has run out already."""
         return self.is_known and self.days <= 0
 
     @property
@@ -354,17 +354,17 @@ class CapacityResource(msgspec.Struct, frozen=True):
 
     @property
     def is_stored(self) -> bool:
-        """Return whether it's storage, which the failure of a node doesn't reduce."""
+        """Return whether the resource is storage, which the failure of a node doesn't reduce."""
         return self.kind in ("storage", "pool", "volume")
 
     @property
     def is_in_bytes(self) -> bool:
-        """Return whether its amounts are bytes."""
+        """Return whether the resource's amounts are bytes."""
         return self.kind not in ("cpu", "virtual processors")
 
     @property
     def unit(self) -> str:
-        """Return what its amounts count."""
+        """Return what the resource's amounts count."""
         return {"cpu": "logical processors", "virtual processors": "virtual processors"}.get(self.kind, "bytes")
 
     @property
@@ -387,7 +387,7 @@ class CapacityResource(msgspec.Struct, frozen=True):
 
     @property
     def days_if_rise_goes_on(self) -> float:
-        """Return how long it lasts at the pace of a rise that hasn't ended. Infinite: there is none."""
+        """Return how long the resource lasts at the pace of a rise that hasn't ended. Infinite: there is none."""
         rise = self.trend.rise if self.trend is not None and self.is_limit_known else None
         return math.inf if rise is None else rise.days_for(self.limit - self.used)
 
@@ -405,7 +405,7 @@ class CapacityResource(msgspec.Struct, frozen=True):
         return f"{name} has grown by {self.format(rise.per_day * rise.days)} in the last {rise.days:,.0f} days"
 
     def expected(self, day: date) -> ExpectedUse:
-        """Return its use on a day from today on. It stays as it is if its growth isn't known."""
+        """Return the resource's use on a day from today on. It stays as it is if its growth isn't known."""
         days = (day - self.today).days
         trend = self.trend
         planned_use = self.planned[1] if self.planned and day >= self.planned[0] else 0.0
@@ -474,7 +474,7 @@ class CapacityCard(msgspec.Struct, frozen=True):
     detail: str
     """`1.98 TB of 2.25 TB with a node down`."""
     resource: CapacityResource | None
-    """What its chart shows. None: the cluster has no shared volume."""
+    """What the card's chart shows. None: the cluster has no shared volume."""
 
 
 class OversizedVm(msgspec.Struct, frozen=True, gc=False):
@@ -485,7 +485,7 @@ class OversizedVm(msgspec.Struct, frozen=True, gc=False):
     vcpus: int
     enough_vcpus: int
     memory_bytes: int
-    """Its static memory, or the minimum of its Dynamic Memory."""
+    """The VM's static memory, or the minimum of its Dynamic Memory."""
     enough_memory_bytes: int
     needs_restart: bool
     is_idle: bool
@@ -527,7 +527,7 @@ class CapacityReport(msgspec.Struct, frozen=True):
 
     cluster: str
     question: CapacityQuestion
-    """With its `today` filled in."""
+    """The question that the report answers, with its `today` filled in."""
     today: date
     answer: Brief
     """The sentence, its remarks, and what it rests on."""
@@ -545,4 +545,4 @@ class CapacityReport(msgspec.Struct, frozen=True):
     node_failure: StatedVerdict | None = None
     """Whether any one node can fail today."""
     verdict: StatedVerdict | None = None
-    """The same for the failure of the question. None: the cluster is too small for that failure."""
+    """Whether the cluster sustains the failure of the question. None: the cluster is too small for that failure."""

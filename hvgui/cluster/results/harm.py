@@ -40,11 +40,11 @@ class HarmKind(enum.IntEnum):
     BLACKOUT = enum.auto()
     """Clients notice its migration."""
     POSSIBLE_BLACKOUT = enum.auto()
-    """The same at one end of a speed that is a guess."""
+    """Clients notice the VM's migration at one end of the range of a guessed speed."""
     STILL_PAUSED = enum.auto()
-    """It lacked space before a job that is meant to make room for it, and still does."""
+    """The VM lacked space before a job that is meant to make room for it, and still does."""
     PAUSE_AGAIN = enum.auto()
-    """The same, but it can resume, and the room only lasts for minutes."""
+    """The VM lacked space before the job and can resume, but the room only lasts for minutes."""
 
     @property
     def is_blackout(self) -> bool:
@@ -69,22 +69,22 @@ class VmHarm(msgspec.Struct, frozen=True, gc=False):
     cause: str = ""
     """A sentence."""
     is_part_of_job: bool = False
-    """Whether it's the price of the job's own work on this VM, such as a restart. The job has words for that."""
+    """Whether the harm is the price of the job's own work on this VM, such as a restart. The job has words for that."""
     full_volume: VolumeId | None = None
     """The volume that has no room for it."""
     time_range: TimeRange | None = None
-    """That of the migration whose blackout this is, where a real cluster's speed is a guess."""
+    """The time range of the migration whose blackout this is, where a real cluster's speed is a guess."""
     loses_connections: bool = False
     """Whether that blackout ends the connections, even at the fast end of the range."""
 
     @property
     def is_lasting(self) -> bool:
-        """Return whether it stays unavailable."""
+        """Return whether the VM stays unavailable."""
         return self.seconds is None
 
     @property
     def rating(self) -> Rating:
-        """Return its color: red if it stays unavailable, and amber if it comes back."""
+        """Return the rating: red if the VM stays unavailable, and amber if it comes back."""
         return Rating.BAD if self.is_lasting else Rating.WARNING
 
     @property
@@ -139,7 +139,7 @@ class Harm(msgspec.Struct, frozen=True):
 
     @property
     def may_hide_losses(self) -> bool:
-        """Return whether it's open if clients keep their connections, whatever they did in the simulation."""
+        """Return whether clients could lose their connections, whatever they did in the simulation."""
         if any(entry.loses_connections for entry in self.vms):
             return False
         return bool(self.unjudged or self.risks) or any(entry.time_range for entry in self.vms)
@@ -150,7 +150,7 @@ class Harm(msgspec.Struct, frozen=True):
         return bool(self.vms) and self.vms[0].is_lasting
 
     def with_vms(self, vms: Iterable[VmHarm]) -> Harm:
-        """Return the same harm to these VMs. Of a VM that is listed twice, the worse entry counts."""
+        """Return a copy of the harm with these VMs. Of a VM that is listed twice, the worse entry counts."""
         worst: dict[VmId, VmHarm] = {}
         for entry in sorted(
             vms, key=lambda entry: (entry.badness, entry.loses_connections, entry.seconds or 0.0), reverse=True

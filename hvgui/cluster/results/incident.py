@@ -127,7 +127,7 @@ class StateSpan(msgspec.Struct, frozen=True, gc=False):
     """None: it hasn't ended."""
 
     def is_down_at(self, time_ns: int) -> bool:
-        """Return whether it shows that the object was unavailable at a moment."""
+        """Return whether the span shows that the object was unavailable at a moment."""
         if self.state in (SpanState.UNKNOWN, SpanState.MOVING) or time_ns < self.began_ns:
             return False
         return self.ended_ns is None or time_ns < self.ended_ns
@@ -152,7 +152,7 @@ class IncidentPart(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """For a part without spans: when it failed."""
     symptom: Symptom | None = None
     times: int = 1
-    """How often it has failed, or was stopped."""
+    """How often the part has failed, or was stopped."""
     last_failed_ns: int | None = None
     """For a part that has failed several times."""
     error_code: int = 0
@@ -178,10 +178,10 @@ class VmRecovery(enum.Enum):
     """What became of a VM."""
 
     WAITING = "waiting"
-    """It's still down, paused or starting."""
+    """The VM is still down, paused or starting."""
     RESTARTED = "restarted"
     RESUMED = "resumed"
-    """It continued where it was paused or saved."""
+    """The VM continued where it was paused or saved."""
     LEFT_OFF = "left-off"
     UNKNOWN = "unknown"
 
@@ -192,9 +192,9 @@ class VmOutage(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     name: str
     recovery: VmRecovery
     down_seconds: float | None
-    """From its stop until it ran again. None: that isn't known, or it doesn't run yet."""
+    """The time from the VM's stop until it ran again. None: that isn't known, or it doesn't run yet."""
     least_down_seconds: float | None = None
-    """If it had stopped before a lab's events begin: the part of that time which the lab knows."""
+    """The part of the downtime that a lab knows, if the VM had stopped before the lab's events begin."""
     is_estimate: bool = False
     spans: tuple[StateSpan, ...] = ()
     ran_on: str = ""
@@ -204,7 +204,7 @@ class VmOutage(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     @property
     def is_loss_of_network(self) -> bool:
-        """Return whether it ran without its network in the end, or still does."""
+        """Return whether the VM ran without its network in the end, or still does."""
         return bool(self.spans) and self.spans[-1].state is SpanState.NO_NETWORK
 
     @property
@@ -243,7 +243,7 @@ class IncidentEvidence(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return self.events[-1].time_ns
 
     def has_error_since(self, time_ns: int) -> bool:
-        """Return whether it has an error or a warning from a moment on."""
+        """Return whether the line has an error or a warning from a moment on."""
         return self.last_ns >= time_ns and any(event.is_error_or_warning for event in self.events)
 
 
@@ -316,7 +316,7 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     began_earlier: bool = False
     """Whether `began_ns` is only the time of the first evidence: a poll after a gap, or the next start of a node."""
     is_continuation: bool = False
-    """Whether it's the simulated rest of the outage that the lab's real cluster was in when it was read."""
+    """Whether the incident is the simulated rest of the outage that the lab's real cluster was in when it was read."""
 
     @property
     def cause(self) -> IncidentCause:
@@ -327,14 +327,14 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     @property
     def known_end_ns(self) -> int | None:
-        """Return when it was over. None: it lasts, or no evidence shows its end."""
+        """Return when the incident was over. None: it lasts, or no evidence shows its end."""
         if not self.is_end_known:
             return None
         return self.ended_ns
 
     @property
     def network_losses(self) -> tuple[VmOutage, ...]:
-        """Return those of `without_network` that didn't end with a stop, of which `vms` tells."""
+        """Return the outages in `without_network` that didn't end with a stop, of which `vms` tells."""
         if not self.without_network:
             return ()
         stopped = {vm.vm for vm in self.vms}
@@ -343,12 +343,12 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     @property
     def lists_every_interruption(self) -> bool:
-        """Return whether it's known that clients could reach all VMs except those in `vms`."""
+        """Return whether clients are known to have had access to all VMs except those in `vms`."""
         return self.has_all_vms and self.without_network is not None and not self.network_losses
 
     @property
     def has_vm_stops(self) -> bool:
-        """Return whether its changes are VMs that were stopped, and not settings."""
+        """Return whether the incident's changes are VMs that were stopped, and not settings."""
         return self.kind is IncidentKind.CHANGES and any(part.symptom for part in self.parts)
 
     @property
@@ -362,14 +362,14 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return self.kind in (IncidentKind.OUTAGE, IncidentKind.PROBLEM)
 
     def reaches(self, time_ns: int) -> bool:
-        """Return whether it wasn't over before a moment, or has an error that was only logged afterward."""
+        """Return whether the incident wasn't over before a moment, or has an error that was only logged afterward."""
         if self.ended_ns is None or self.ended_ns >= time_ns:
             return True
         return any(line.has_error_since(time_ns) for line in self.evidence)
 
     @property
     def is_simulated(self) -> bool:
-        """Return whether it happened in a lab. An imported one also has the incidents of its real cluster."""
+        """Return whether the incident happened in a lab. An imported one also has the incidents of its real cluster."""
         return EvidenceSource.SIMULATION in [line.source for line in self.evidence]
 
     @property

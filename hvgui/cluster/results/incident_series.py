@@ -60,7 +60,7 @@ class IncidentSeries(NamedTuple):
 
     @property
     def is_repeated(self) -> bool:
-        """Return whether it stands for several incidents."""
+        """Return whether the series stands for several incidents."""
         return len(self.incidents) > 1
 
     @property

@@ -729,7 +729,7 @@ def _past_state(vms: Sequence[VmOutage]) -> str:
 
 
 def _has_stopped(vm: VmOutage) -> bool:
-    """Return whether it's known that a VM was interrupted."""
+    """Return whether a VM is known to have been interrupted."""
     if vm.recovery in (VmRecovery.UNKNOWN, VmRecovery.WAITING):
         return any(span.state is not SpanState.UNKNOWN for span in vm.spans)
     return True

@@ -19,14 +19,14 @@ class WindowsLevel(enum.IntEnum):
 
     INFORMATION = enum.auto()
     UNKNOWN = enum.auto()
-    """It wasn't read, and hvgui doesn't know the event. So it may be an error."""
+    """The level wasn't read, and hvgui doesn't know the event. So it may be an error."""
     WARNING = enum.auto()
     ERROR = enum.auto()
     CRITICAL = enum.auto()
 
     @property
     def label(self) -> str:
-        """Return its name in Event Viewer."""
+        """Return the level's name in Event Viewer."""
         return self.name.capitalize()
 
 

@@ -98,7 +98,7 @@ class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
 
     @property
     def without_failure(self) -> MaintenanceChoices:
-        """Return the same plan as it is meant to go."""
+        """Return the choices without their simulated failures."""
         return msgspec.structs.replace(self, stays_down=(), also_fails=())
 
 
@@ -112,7 +112,7 @@ class WayOut(msgspec.Struct, frozen=True):
     """A sentence on what changes."""
 
     def keeps_all_nodes_of(self, plan: MaintenanceChoices) -> bool:
-        """Return whether it leaves out no node of a plan."""
+        """Return whether the alternative leaves out no node of a plan."""
         return len(self.choices.nodes) == len(plan.nodes)
 
 
@@ -128,7 +128,7 @@ class StepSpan(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def seconds(self) -> float:
-        """Return how long it takes."""
+        """Return how long the step takes."""
         return in_seconds(self.end_ns - self.start_ns)
 
 
@@ -182,13 +182,13 @@ class Downtime(msgspec.Struct, frozen=True, gc=False):
     node: NodeId
     """The node on which it stops running."""
     is_rough: bool = False
-    """Whether it's the time of a move on a real cluster, which isn't known to the second."""
+    """Whether the downtime is the time of a move on a real cluster, which isn't known to the second."""
     time_range: TimeRange | None = None
-    """That of the move, where its speed is a guess."""
+    """The time range of the move, where its speed is a guess."""
 
     @property
     def seconds(self) -> float:
-        """Return its simulated length, or 0 if it has no end."""
+        """Return the downtime's simulated length, or 0 if it has no end."""
         return 0.0 if self.end_ns is None else in_seconds(self.end_ns - self.start_ns)
 
     @property
@@ -200,7 +200,7 @@ class Downtime(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def text(self) -> str:
-        """Return its length, as the forecast of the same move gives it."""
+        """Return the downtime's length, as the forecast of the same move gives it."""
         return blackout_text(self.seconds, self.time_range, is_real=self.is_rough)
 
 
@@ -222,23 +222,23 @@ class VmNight(msgspec.Struct, frozen=True, gc=False):
     name: str
     first_node: NodeId
     last_node: NodeId
-    """Its owner when maintenance ends."""
+    """The VM's owner when maintenance ends."""
     moves: int = 0
     longest_blackout_seconds: float = 0.0
     """The longest blackout of its live migrations."""
     downtimes: tuple[Downtime, ...] = ()
     clients_notice: bool = False
-    """Whether it has downtime, runs on a node that lacks its network, or has a blackout that clients feel."""
+    """Whether the VM has downtime, runs on a node that lacks its network, or has a blackout that clients feel."""
     migration_range: TimeRange | None = None
-    """That of the live migration with the longest blackout, where a real cluster's speed is a guess."""
+    """The time range of the live migration with the longest blackout, where a real cluster's speed is a guess."""
     only_waits: bool = False
-    """Whether its clients notice nothing but a long blackout, in which they keep their connections."""
+    """Whether the VM's clients notice nothing but a long blackout, in which they keep their connections."""
     is_uncertain: bool = False
-    """Whether they only notice at the slow end of that range."""
+    """Whether clients only notice at the slow end of `migration_range`."""
 
     @property
     def is_interrupted(self) -> bool:
-        """Return whether it is unavailable at some time, or its clients notice a migration."""
+        """Return whether the VM is unavailable at some time, or its clients notice a migration."""
         return bool(self.downtimes) or self.clients_notice
 
 
@@ -259,7 +259,7 @@ class Night(msgspec.Struct, frozen=True):
     end_ns: int
     """When maintenance is done, or stops."""
     stopped: str = ""
-    """Why it is refused or doesn't complete, in whole sentences. Empty: it completes."""
+    """Why the plan is refused or doesn't complete, in whole sentences. Empty: it completes."""
     nodes: tuple[NodeNight, ...] = ()
     """All chosen nodes, in their order."""
     vms: tuple[VmNight, ...] = ()
@@ -297,7 +297,7 @@ class Night(msgspec.Struct, frozen=True):
 
     @property
     def seconds(self) -> float:
-        """Return how long it takes."""
+        """Return how long the night takes."""
         return in_seconds(self.end_ns - self.start_ns)
 
     @property
@@ -315,7 +315,7 @@ class NightSoFar(msgspec.Struct, frozen=True):
 
 
 class OtherRun(msgspec.Struct, frozen=True, gc=False):
-    """The same plan with another seed, and so with other loads."""
+    """A run of the plan with another seed, and so with other loads."""
 
     seed: int
     end_ns: int
@@ -373,7 +373,7 @@ class NightFinding(msgspec.Struct, frozen=True):
     """The best first."""
     nodes: tuple[NodeId, ...] = ()
     vms: tuple[VmId, ...] = ()
-    """All that it is about, also those that the text only counts."""
+    """All VMs that the finding is about, also those that the text only counts."""
     start_ns: int | None = None
     end_ns: int | None = None
     subject: str = ""

@@ -153,7 +153,7 @@ class StreamProgress(msgspec.Struct, frozen=True):
     stalls: int
     """Stalls since the stream began."""
     stall_seconds: float
-    """Their total length, including the current one."""
+    """The total length of the stalls, including the current one."""
 
 
 def disks_in_use(disks: tuple[VirtualDisk, ...]) -> list[VirtualDisk]:
@@ -194,7 +194,7 @@ class DiskActivity(msgspec.Struct, frozen=True, eq=False):
         return rates
 
     def of_guest(self, vm: VmId) -> dict[Slot, float]:
-        """Return the same without what is written to create, expand or format a disk."""
+        """Return the bytes per second of each disk of a VM, without the writes that create, expand or format it."""
         disks = self.disks.get(vm, ())
         rates = dict.fromkeys((disk.slot for disk in disks), 0.0)
         by_lun: dict[int | None, list[Slot]] = {}
@@ -223,7 +223,7 @@ class MeasuredDisks(msgspec.Struct, frozen=True, eq=False):
         return {disk.slot: self.bytes_per_second.get(disk_key(disk.path), np.nan) for disk in self.disks.get(vm, ())}
 
     def of_guest(self, vm: VmId) -> dict[Slot, float]:
-        """Return the same, because the readings don't tell who has written."""
+        """Return all traffic of each disk of a VM, because the readings don't tell who has written."""
         return self.of(vm)
 
 

@@ -24,11 +24,11 @@ class HealthSeverity(WordedState):
 
     @property
     def place(self) -> int:
-        """Return its place in a list with the worst first."""
+        """Return the severity's position in a list with the worst first."""
         return list(HealthSeverity).index(self)
 
     def is_worse_than(self, other: HealthSeverity) -> bool:
-        """Return whether it's more serious."""
+        """Return whether this severity is more serious than the other."""
         return self.place < other.place
 
 
@@ -38,7 +38,7 @@ class Urgency(enum.IntEnum):
     NOW = 0
     """Something has failed already, even if it's only one of several paths."""
     SOON = 1
-    """It comes by itself, as when a volume fills."""
+    """The consequence comes by itself, as when a volume fills."""
     ON_FAILURE = 2
     IN_MAINTENANCE = 3
     SOMEDAY = 4

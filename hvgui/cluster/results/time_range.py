@@ -93,7 +93,7 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def doubt(self) -> str:
-        """Return why it's a range, in one or two sentences."""
+        """Return why the duration is a range, in one or two sentences."""
         return " ".join(self.doubts)
 
     @property

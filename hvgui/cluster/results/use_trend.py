@@ -116,7 +116,7 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
         return "the history is short"
 
     def times(self, factor: float) -> UseTrend:
-        """Return the same trend in another unit."""
+        """Return the trend multiplied by a factor, to convert its unit."""
         names = ("per_day", "slowest_per_day", "fastest_per_day", "margin", "leap")
         curve = self.curve
         speedup = self.speedup

@@ -81,9 +81,9 @@ class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
     """How `sentence` begins, without a full stop. Health shows it above the consequence."""
     consequence: str = ""
     fails_test: bool = False
-    """Whether its test fails although it's only a warning: nothing stops yet, but the test requires the opposite."""
+    """Whether the test fails although the finding is only a warning: nothing stops yet, but a requirement isn't met."""
     severity: str = ""
-    """How serious it is, as in Health: `critical`, `warning` or `info`. Empty: nothing is wrong."""
+    """How serious the finding is, as in Health: `critical`, `warning` or `info`. Empty: nothing is wrong."""
 
     def __str__(self) -> str:
         return f"{self.sentence} {self.remedy}".rstrip()
@@ -108,11 +108,11 @@ class ValidationResult(msgspec.Struct, frozen=True, omit_defaults=True):
     findings: tuple[ValidationFinding, ...] = ()
     listing: Listing | None = None
     seconds: float = 0.0
-    """How long it took, in wall-clock time."""
+    """How long the test took, in wall-clock time."""
 
     @property
     def is_in_doubt(self) -> bool:
-        """Return whether it lacks a fact that should have been read."""
+        """Return whether the test lacks a fact that should have been read."""
         return any(finding.code == NOT_READ for finding in self.findings)
 
 

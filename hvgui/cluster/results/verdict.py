@@ -33,7 +33,7 @@ class VerdictValue(WordedState):
 
     @property
     def rating(self) -> Rating:
-        """Return its color."""
+        """Return the rating that gives the verdict its color."""
         return (Rating.GOOD, Rating.WARNING, Rating.UNKNOWN, Rating.BAD)[self.rank]
 
     @property
@@ -156,7 +156,7 @@ class FailureVerdict(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def rating(self) -> Rating:
-        """Return its color."""
+        """Return the rating that gives the verdict its color."""
         return self.value.rating
 
     @property
@@ -168,7 +168,7 @@ class FailureVerdict(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return -worst.code.order, worst.share or worst.lacking_bytes or len(worst.vms)
 
     def reason(self, *codes: ReasonCode) -> Reason | None:
-        """Return its worst reason with one of these codes, if it has any."""
+        """Return the verdict's worst reason with one of these codes, if it has any."""
         return next((reason for reason in self.reasons if reason.code in codes), None)
 
 

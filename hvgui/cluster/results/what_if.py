@@ -96,23 +96,23 @@ class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     vm: VmId
     down_seconds: float | None = 0.0
-    """Its downtime or, for a live migration, its blackout. None: it didn't recover."""
+    """The VM's downtime or, for a live migration, its blackout. None: it didn't recover."""
     node: NodeId | None = None
-    """Where it runs at the end."""
+    """Where the VM runs at the end."""
     why: str = ""
-    """Why it didn't recover, stayed behind, or is starved of resources."""
+    """Why the VM didn't recover, stayed behind, or is starved of resources."""
     connections_lost: int = 0
     streams_stalled: int = 0
     is_clustered: bool = True
     """A VM that isn't clustered waits for its node, whatever capacity the others have."""
     is_storage_lost: bool = False
-    """Whether it doesn't recover because a SAN with its disks has failed too."""
+    """Whether the VM doesn't recover because a SAN with its disks has failed too."""
     is_cut_off: bool = False
-    """Whether it ends on another node, on which it has no connection to one of its networks."""
+    """Whether the VM ends on another node, on which it has no connection to one of its networks."""
     has_long_blackout: bool = False
     """Whether clients will or may notice the blackout of its migration."""
     time_range: TimeRange | None = None
-    """That of its own migration, where a real cluster's speed is a guess."""
+    """The time range of the VM's own migration, where a real cluster's speed is a guess."""
 
     @property
     def worst_down_seconds(self) -> float:
@@ -147,7 +147,7 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     overloaded: tuple[NodeId, ...] = ()
     """Nodes whose processors or memory are used above the limits afterwards."""
     refused: str = ""
-    """Why it could not be tried."""
+    """Why the case could not be tried."""
     troubles: tuple[Statement, ...] = ()
     """Overload, broken rules, VMs without a network and full volumes that are new afterwards, or worse."""
     offline_volumes: tuple[LunId, ...] = ()
@@ -161,13 +161,13 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     doubt: str = ""
     """For the other cases: why a good result isn't certain, as a clause."""
     is_rough: bool = False
-    """Whether it's the drain of a real cluster, whose blackouts aren't known to the millisecond."""
+    """Whether the case is the drain of a real cluster, whose blackouts aren't known to the millisecond."""
     time_range: TimeRange | None = None
-    """That of `seconds`, if a drain depends on a speed that is a guess."""
+    """The range of `seconds`, if a drain depends on a speed that is a guess."""
     is_repair_speed_assumed: bool = False
     """Whether `repair_seconds` is that of a real pool, whose speed of rebuilding a drive isn't known."""
     harm: Harm = NO_HARM
-    """That of a drain. A failure has its VMs in `fates`, and here only what endangers their restart."""
+    """The harm that a drain does. A failure has its VMs in `fates`, and here only what endangers their restart."""
 
     @property
     def value(self) -> VerdictValue:
@@ -195,11 +195,11 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def rating(self) -> Rating:
-        """Return its color."""
+        """Return the rating that gives the case its color."""
         return self.value.rating
 
     def troubles_about(self, aspect: Aspect) -> list[Statement]:
-        """Return its troubles of one kind."""
+        """Return the case's troubles of one kind."""
         return [trouble for trouble in self.troubles if trouble.aspect is aspect]
 
     def nodes_short_of(self, aspect: Aspect) -> set[NodeId | None]:
@@ -294,7 +294,7 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def is_sustained(self) -> bool:
-        """Return whether its verdict is yes, at a price or not. Without a verdict, that is `is_survived`."""
+        """Return whether the case's verdict is yes, at a price or not. Without a verdict, that is `is_survived`."""
         if self.verdict is None:
             return self.is_survived
         return self.verdict.value.answer == "yes"
@@ -354,7 +354,7 @@ class WhatIfReport(msgspec.Struct, frozen=True):
     doubt: str = ""
     """Why N-1 capacity is unknown although the cluster sustained the simulated failures, as a clause."""
     is_short_at_peak: bool = False
-    """Whether it's the load at the usual peak that limits `survives`, although the VMs restart after more failures."""
+    """Whether the load at the usual peak limits `survives`, although the VMs restart after more failures."""
 
     @property
     def has_trouble(self) -> bool:
@@ -480,4 +480,4 @@ class SideBySide(msgspec.Struct, frozen=True):
     why_no_network: str = ""
     """Why the guest's network speed isn't known, as a sentence. It's 0 on both sides then. Empty: it's known."""
     why_no_disks: str = ""
-    """Why its IOPS aren't known."""
+    """Why the guest's IOPS aren't known."""

@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 
 OLDEST_GENERATION = 7
-"""It stands for all engines before it too."""
+"""The oldest engine generation whose rules are kept. It stands for all engines before it too."""
 
 
 def makes_up_paths(cluster: Cluster) -> bool:

@@ -73,7 +73,7 @@ class VmSource(enum.Flag):
     FILES = enum.auto()
     """The files of a VM, which Hyper-V imports."""
     OUTSIDE = enum.auto()
-    """They are an export that no VM of this cluster has made."""
+    """The files of an export that no VM of this cluster has made."""
     FOREIGN = enum.auto()
     """Another hypervisor has made them."""
     DUPLICATE = enum.auto()
@@ -95,7 +95,7 @@ class Effect(msgspec.Struct, frozen=True, gc=False):
     source: VmSource = VmSource.NOTHING
 
     def uses_volume(self, volume: VolumeId) -> bool:
-        """Return whether it names a volume, or has a VM with a disk there."""
+        """Return whether the effect names a volume, or has a VM with a disk there."""
         return volume in self.volumes or any(disk.volume == volume for vm in self.vms for disk in vm.disks)
 
 

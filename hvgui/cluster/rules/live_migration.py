@@ -51,7 +51,7 @@ def _uncompressed_over(timings: MigrationTimings, is_smb: bool) -> MigrationTimi
 
 
 def uncompressed(timings: MigrationTimings) -> MigrationTimings:
-    """Return the same times and sizes for memory that is sent uncompressed."""
+    """Return a migration's times and sizes for memory that is sent uncompressed."""
     if timings.idle_compression == timings.busy_compression == 1.0:
         return timings
     return replace(timings, idle_compression=1.0, busy_compression=1.0)

@@ -49,9 +49,9 @@ class QuorumStatus(msgspec.Struct, frozen=True, gc=False):
     has_witness: bool
     """Whether the model has one, and the nodes hold it."""
     forced: bool = False
-    """Whether they continue without quorum, because they were forced to."""
+    """Whether the nodes continue without quorum, because they were forced to."""
     by_tie: bool = False
-    """Whether they are the half that continues in a split without a witness."""
+    """Whether the nodes are the half that continues in a split without a witness."""
 
 
 def quorum_status(cluster: Cluster) -> QuorumStatus:

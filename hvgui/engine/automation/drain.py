@@ -81,7 +81,7 @@ class NoMigration(enum.Enum):
     """Why a VM doesn't leave its node now."""
 
     WAIT = enum.auto()
-    """It can once other tasks have ended."""
+    """The VM can leave once other tasks have ended."""
     CANT_LEAVE = enum.auto()
     """No node accepts it in a way that it may leave."""
 

@@ -68,9 +68,9 @@ class Loads(msgspec.Struct, frozen=True, eq=False):
     """The loads of VMs. Row i belongs to the VM with ID i, and is 0 if it isn't running."""
 
     processors: Column
-    """Its processor demand, in logical processors."""
+    """Each VM's processor demand, in logical processors."""
     memory_bytes: Column
-    """Its memory demand."""
+    """Each VM's memory demand."""
     disk_bytes_per_second: Column
     network_bytes_per_second: Column
 

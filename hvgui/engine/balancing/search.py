@@ -140,7 +140,7 @@ def spread_weights(of: Population) -> Column:
 
 
 Placement = ChangingOwners
-"""Its name in the first release."""
+"""The name of `ChangingOwners` in the first release."""
 
 Guard = Callable[[BalancingMove], bool]
 """Decides whether a move is allowed, in addition to the capacity check."""

@@ -77,7 +77,7 @@ def _forget_failures(world: World, failed: list[NodeId]) -> None:
 
 
 def _detection_seconds(world: World, node: NodeId, quorum: QuorumStatus, alive: list[NodeId]) -> float:
-    """Return how long it takes to notice that a node is silent."""
+    """Return how long the cluster takes to notice that a node is silent."""
     listeners = (other for other in (quorum.active or alive) if other != node)
     settings = world.cluster.heartbeat
     distance = connectivity.nearest_distance(world.cluster, node, listeners)

@@ -35,7 +35,7 @@ class Mode(enum.Enum):
     WAITING = "waiting"
     """Nothing has been delivered since the video was requested."""
     OPENING = "opening"
-    """It is filling its buffer for the first time, which doesn't count as a stall."""
+    """The client is filling its buffer for the first time, which doesn't count as a stall."""
     PLAYING = "playing"
     STALLED = "stalled"
 

@@ -86,7 +86,7 @@ class StepKind(enum.Enum):
     """What follows when the data of a step has been sent."""
 
     MORE = "more"
-    """The same pass continues, because the rest doesn't fit yet at the current bandwidth."""
+    """The current pass continues, because the rest doesn't fit yet at the current bandwidth."""
     AGAIN = "again"
     """The next pass."""
     STOP = "stop"

@@ -94,7 +94,7 @@ class FlowRecord(Protocol):
 
     @property
     def row(self) -> int:
-        """Return its row."""
+        """Return the transfer's row."""
 
     @property
     def owner(self) -> int:

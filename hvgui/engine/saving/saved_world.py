@@ -77,7 +77,7 @@ class _Channels(msgspec.Struct, frozen=True, array_like=True):
     row: int
     channels: tuple[int, ...]
     own_rate: float
-    """Its part of the sum that the flow's row has."""
+    """This flow's part of the total rate in its row."""
 
 
 class _Columns(msgspec.Struct, frozen=True, kw_only=True):

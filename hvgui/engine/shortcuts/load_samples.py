@@ -45,7 +45,7 @@ class SamplesAhead(NamedTuple):
     basis: tuple[int | bytes, ...]
     """Everything that they were calculated from."""
     ticks: range
-    """Their seconds."""
+    """The second of each sample."""
     sums: Column
     """By sample, resource and node: the demand of its VMs."""
     wants: Column

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 _VM = itemgetter(2)
 _STEP_BYTES = itemgetter(3)
-"""They read the fields of a `MemoryChange`, more quickly than by name."""
+"""Getters that read the fields of a `MemoryChange`, more quickly than by name."""
 
 
 def tick(world: FastWorld) -> None:

@@ -122,7 +122,7 @@ class Guests(VmColumns):
     vcpus: Column
     assigned_bytes: Column
     with_drivers: NDArray[np.bool_]
-    """Whether it has integration services. Without them, its devices are emulated."""
+    """Whether each guest has integration services. Without them, its devices are emulated."""
     _weight: Column
     _reserve: Column
     _limit: Column

@@ -33,9 +33,9 @@ class MemoryColumns(VmColumns):
     """1 plus the buffer: 1.2 for 20 %."""
     weight: Column
     can_change: Mask
-    """Whether its memory can change now. It can't while the VM is off or migrating, or without a balloon."""
+    """Whether each guest's memory can change now. It can't while the VM is off or migrating, or without a balloon."""
     moving: Mask
-    """Whether its memory is on the way to its target."""
+    """Whether each guest's memory is on the way to its target."""
     visible: Column
     """The most memory that the guest has seen since its start. What it has less than that is in its balloon."""
     _average: Column

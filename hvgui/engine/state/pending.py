@@ -27,7 +27,7 @@ class PendingWork(msgspec.Struct, kw_only=True, eq=False):
     retry_placement: dict[VmId, None] = {}
     """The failed VMs for which the cluster looks for a node."""
     retry_all_placements: bool = False
-    """Whether it does so for every failed VM."""
+    """Whether the cluster looks for a node for every failed VM."""
     share_storage: bool = False
     """Whether the bandwidth of storage has to be shared anew. That comes last, and has no further consequences."""
     is_half_done: bool = False

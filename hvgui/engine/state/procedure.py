@@ -43,7 +43,7 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """Whether a user has allowed it to break affinity rules."""
 
     writes_elsewhere: ClassVar[bool] = False
-    """Whether it may write to a location that has none of the VM's disks."""
+    """Whether the procedure may write to a location that has none of the VM's disks."""
 
     @property
     def new_files(self) -> tuple[VirtualDisk, ...]:
@@ -91,12 +91,12 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     @property
     def waits_to_start(self) -> bool:
-        """Return whether its VM starts on the target once fewer others are starting there."""
+        """Return whether the procedure's VM starts on the target once fewer others are starting there."""
         return False
 
     @property
     def waits_in_turn(self) -> bool:
-        """Return whether its VM waits until the group sets that its own depends on have started."""
+        """Return whether the procedure's VM waits until the group sets that its own depends on have started."""
         return False
 
     def turn_to_start(self, world: World) -> None:
@@ -104,7 +104,7 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     @property
     def waits_for_group(self) -> bool:
-        """Return whether its VM is stopped and waits for others that share its LUN."""
+        """Return whether the procedure's VM is stopped and waits for others that share its LUN."""
         return False
 
     def group_ready(self, world: World) -> None:

@@ -480,7 +480,7 @@ def with_temporary_owner(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
 
 
 def lun_move_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
-    """Return how long it takes to move the VM's dedicated LUNs to another node."""
+    """Return the time needed to move the VM's dedicated LUNs to another node."""
     if own_luns(cluster, vm):
         return cluster.profile.timings.lun_move_seconds
     return 0.0

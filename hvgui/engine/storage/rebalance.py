@@ -24,9 +24,9 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 REBALANCE = "rebalance-pool"
-"""Its name among the cluster's operations."""
+"""The rebalance's name among the cluster's operations."""
 SPEED_SHARE = 0.25
-"""Its speed relative to a repair of the same node: an estimate."""
+"""The rebalance's speed relative to a repair of the same node: an estimate."""
 
 
 def begins_ns(world: World) -> int | None:
@@ -67,7 +67,7 @@ def counted(pool: StoragePool, seconds: float) -> StoragePool:
 
 
 def is_due(world: World, before: StoragePool) -> bool:
-    """Return whether it begins at this moment, or has ended since the bytes of `before` were counted."""
+    """Return whether the rebalance begins at this moment, or has ended since the bytes of `before` were counted."""
     planned = world.cluster.pool.rebalance
     if planned is None:
         return before.rebalance is not None

@@ -84,7 +84,7 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         return 0
 
     def left_bytes(self, world: World) -> float:
-        """Return how much of all its files is still to be sent."""
+        """Return how much of the procedure's files is still to be sent."""
         ahead_bytes = sum(self.bytes_of(file) for file in self.files[self.written :])
         if self.now is None:
             return ahead_bytes
@@ -413,5 +413,5 @@ def _state_links(world: World, vm: VirtualMachine, offload: Offload) -> FlowLink
 
 
 def local_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
-    """Return how long it takes to write or read a VM's saved state on the node's own disk."""
+    """Return the time needed to write or read a VM's saved state on the node's own disk."""
     return saved_state_plan(cluster, vm).state_bytes / local_speed(cluster, vm.disks[:1])

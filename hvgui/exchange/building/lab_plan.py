@@ -60,7 +60,7 @@ POOL_OPTIONS = {
     "--cache-size": "cache_bytes",
     "--resiliency": "resiliency",
 }
-"""The same for the options that only apply to one kind of storage."""
+"""The options that only apply to a pool, and the plan's field that each sets."""
 _SWITCHED_OFF = {
     "--no-domain-controller": "domain_controller",
     "--no-hardware-virtualisation": "hardware_virtualisation",
@@ -157,7 +157,7 @@ class LabPlan(msgspec.Struct, frozen=True):
     resiliency: Resiliency | None = None
     """None: a three-way mirror, or a two-way mirror on two nodes."""
     file_system: FileSystem | None = None
-    """That of the volumes. None: ReFS in a pool, and NTFS on a SAN."""
+    """The file system of the volumes. None: ReFS in a pool, and NTFS on a SAN."""
     odx: bool = False
     """Whether the SAN writes zeros and copies files itself."""
 
@@ -232,7 +232,7 @@ HYPERCONVERGED = msgspec.structs.replace(
     storage="direct",
     networks=(LARGER.networks[0], NetworkPlan("Storage 1", 25 * GIGABIT), NetworkPlan("Storage 2", 25 * GIGABIT)),
 )
-"""The same with Storage Spaces Direct, and the two fast storage networks that it should have."""
+"""The starting plan for a cluster with Storage Spaces Direct, and the two fast storage networks that it should have."""
 
 DIRECT = msgspec.structs.replace(HYPERCONVERGED, domain_controller=True)
 """What `hvgui new --storage direct` starts with. As in the test lab, an option leaves out the domain controller."""

@@ -19,7 +19,7 @@ INHERITED = SampleInfo(
     "A cluster as the collector finds it: four uneven nodes, a year of history, and problems that nobody has fixed.",
 )
 INHERITED_FILES = ("inherited-september.json", "inherited-october.json")
-"""Its inventories, the older one first."""
+"""The inherited cluster's inventories, the older one first."""
 BAD_NIGHT_FILE = "inherited-bad-night.json"
 """A later reading of that cluster, after a night with incidents. It's no part of the sample."""
 ONE_HOST_FILE = "one-host.json"

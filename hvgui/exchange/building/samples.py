@@ -65,7 +65,7 @@ class SampleInfo(msgspec.Struct, frozen=True):
     """A sample as a welcome menu shows it."""
 
     name: str
-    """Its name in scenarios and on the command line."""
+    """The sample's name in scenarios and on the command line."""
     title: str
     description: str
     """One line."""
@@ -149,14 +149,14 @@ class NodeTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     name: str
     address: str
-    """Its address on the first network. Its other addresses have the same last two octets."""
+    """The node's address on the first network. Its other addresses have the same last two octets."""
     memory: str
     processor: str
     root_reserve: str = "2 GB"
     manufacturer: str = ""
     model: str = ""
     domain: str | None = None
-    """Its domain, if that differs from the cluster's. Empty: it isn't joined to a domain."""
+    """The node's domain, if that differs from the cluster's. Empty: it isn't joined to a domain."""
     system_drive: str = "C:"
     hardware_virtualisation: bool = True
     site: str = ""
@@ -265,7 +265,7 @@ class VmTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     volume: str = ""
     """Empty: on the owner's own disk, unless the VM has a LUN."""
     own_lun: bool = False
-    """Whether its disks are on a dedicated LUN."""
+    """Whether the VM's disks are on a dedicated LUN."""
     system_disk: str = "60 GB"
     data_disk: str = ""
     guest: str = ""
@@ -279,7 +279,7 @@ class VmTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     memory_demand: LoadCurve | None = None
     """An explicit memory demand, as a share of its startup memory."""
     is_steady: bool = False
-    """Whether its load is constant all day, so that the sample behaves the same at any hour."""
+    """Whether the VM's load is constant all day, so that the sample behaves the same at any hour."""
     integration_components: bool = True
     processor_compatibility: bool = False
     connections: int | None = None
@@ -302,7 +302,7 @@ class SampleDefinition(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     title: str
     description: str
     order: int
-    """Its position in the welcome menu."""
+    """The sample's position in the welcome menu."""
     cluster: str
     domain: str
     profile: str

@@ -37,7 +37,7 @@ class TextBytes(msgspec.Struct, frozen=True):
     encoding: str
     """The encoding that it was saved in."""
     is_guess: bool = False
-    """It is neither UTF-8 nor UTF-16, so the ANSI code page was assumed: accents may be wrong."""
+    """The text is neither UTF-8 nor UTF-16, so the ANSI code page was assumed: accents may be wrong."""
 
     @property
     def text(self) -> str:

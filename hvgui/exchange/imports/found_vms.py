@@ -62,9 +62,9 @@ class FoundDisk(msgspec.Struct, frozen=True):
     key: str
     """Identifies the disk within its VM: see `file_key`."""
     name: str
-    """Its file's name."""
+    """The name of the disk's file."""
     file: str = ""
-    """Its path, or empty if the file is missing or wasn't read."""
+    """The file's path, or empty if it is missing or wasn't read."""
     kind: DiskKind | None = None
     """None: its file is missing, or can't be read."""
     size_bytes: int = 0
@@ -75,7 +75,7 @@ class FoundDisk(msgspec.Struct, frozen=True):
     home: str = ""
     """Name of the volume, LUN or node that it was stored on, if known."""
     is_unread: bool = False
-    """Whether its file isn't missing, although it wasn't read: it's in an archive, or has another format."""
+    """Whether the disk's file isn't missing, although it wasn't read: it's in an archive, or has another format."""
 
 
 class FoundVm(msgspec.Struct, frozen=True):
@@ -90,7 +90,7 @@ class FoundVm(msgspec.Struct, frozen=True):
     networks: tuple[str, ...] = ()
     """The name of each adapter's switch or network; empty: none."""
     held_networks: tuple[tuple[str, ...], ...] = ()
-    """The same for the adapters of each snapshot."""
+    """For each snapshot, the name of each adapter's switch or network."""
     owner: str = ""
     preferred_owners: tuple[str, ...] = ()
     possible_owners: tuple[str, ...] | None = None

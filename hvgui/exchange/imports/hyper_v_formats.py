@@ -94,7 +94,7 @@ class _Key(NamedTuple):
     """An entry of a key table."""
 
     place: tuple[int, int]
-    """Its table and its offset in that table."""
+    """The entry's table and its offset in that table."""
     parent: tuple[int, int]
     name: str
     text: str

@@ -493,9 +493,9 @@ class ReferencedDisk(msgspec.Struct, frozen=True):
     key: str
     """The ID of the disk or its file, or empty if the OVF file gives none."""
     told: Element | None
-    """Its entry in the DiskSection."""
+    """The disk's entry in the DiskSection."""
     reference: Element | None
-    """Its file's entry."""
+    """The entry of the disk's file in the References."""
     drive: Element | None = None
     """The drive that refers to it. The size of an empty disk is stored there."""
 

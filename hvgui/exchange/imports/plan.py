@@ -56,7 +56,7 @@ class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
     volume: VolumeId | None = None
     lun: LunId | None = None
     local: bool = False
-    """Where its files go.
+    """Where the VM's files go.
 
     If none of the three is set, each goes to its former location (by name) or the first volume.
     """

@@ -153,9 +153,9 @@ class CollectorOptions(msgspec.Struct, frozen=True):
     """What the collector measures in addition to the configuration."""
 
     sample_seconds: int = USUAL_SAMPLE_SECONDS
-    """How long it measures the load. With 0, it doesn't."""
+    """How long the collector measures the load. With 0, it doesn't."""
     reads_history: bool = True
-    """Whether it reads the performance history, and the event logs."""
+    """Whether the collector reads the performance history, and the event logs."""
     in_parts: bool = False
     """Whether the cluster and each node come as soon as they are read, and a silent node is given up sooner."""
     only_node: str = ""

@@ -9,7 +9,7 @@ class ReadingExtent(msgspec.Struct, frozen=True):
     """The parts that a reading has asked for. What is missing outside of these wasn't removed, only not read."""
 
     cluster: bool = False
-    """Whether it has asked for what the cluster itself reports: nodes, roles, quorum, storage and networks."""
+    """Whether the reading has asked for what the cluster itself reports: nodes, roles, quorum, storage and networks."""
     nodes: tuple[str, ...] = ()
     """The hardware of these nodes, and all their VMs."""
     vms: tuple[str, ...] = ()

@@ -18,4 +18,4 @@ class ImportedInventory(msgspec.Struct, frozen=True):
     collected: datetime | None = None
     """When the collector ran, if the file says so."""
     recorded_migrations: int = 0
-    """How many of its past migrations come from a recording, and not from Windows' event logs."""
+    """How many of the cluster's past migrations come from a recording, and not from Windows' event logs."""

@@ -112,7 +112,7 @@ class JobOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
     """How a migration or another job on a VM has ended."""
 
     time_ms: int
-    """When it ended."""
+    """When the job ended."""
     kind: TaskKind
     vm: str
     vm_name: str
@@ -142,7 +142,7 @@ class JobOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
 
     @property
     def seconds(self) -> float:
-        """Return how long it took, or has been seen."""
+        """Return how long the job took, or has been seen."""
         return max(0, self.time_ms - self.started_ms) / 1000
 
 

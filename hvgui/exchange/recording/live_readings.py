@@ -43,7 +43,7 @@ class LogReading(msgspec.Struct, frozen=True):
 
     time_ms: int
     excerpts: tuple[LogExcerpt, ...]
-    """Their reading times are by the same clock as `time_ms`."""
+    """The new parts of the logs. Their reading times are by the same clock as `time_ms`."""
 
 
 class Silence(enum.Enum):
@@ -82,14 +82,14 @@ class VmReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     state: VmState | None = None
     """CRITICAL: its role has failed, or waits for a failover. The moment of Offline in a live migration is RUNNING."""
     is_queued: bool = False
-    """Whether it waits for its turn to move."""
+    """Whether the VM waits for its turn to move."""
     is_left_failed: bool = False
-    """Whether its role has failed, and the cluster isn't restarting it."""
+    """Whether the VM's role has failed, and the cluster isn't restarting it."""
     is_last_known: bool = False
     """Whether nobody has answered for it, so that this is what an earlier reading said. Set by `completed`."""
     heartbeat: GuestHeartbeat | None = None
     started_ms: int | None = None
-    """Since when it has been running on its node."""
+    """Since when the VM has been running on its node."""
     addresses: tuple[str, ...] | None = None
 
 
@@ -97,12 +97,12 @@ class VolumeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A Cluster Shared Volume in a light reading, or a drive of a host without a cluster."""
 
     name: str
-    """Its folder in `C:\\ClusterStorage`, or the drive's root, such as `D:`."""
+    """The volume's folder in `C:\\ClusterStorage`, or the drive's root, such as `D:`."""
     state: VolumeState | None = None
     owner: str = ""
     free_bytes: int | None = None
     is_last_known: bool = False
-    """Whether its state is that of an earlier reading. Set by `completed`."""
+    """Whether the volume's state is that of an earlier reading. Set by `completed`."""
 
 
 class CopyCounters(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -122,7 +122,7 @@ class JobReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Work of Hyper-V on a VM. A finished job stays listed for five minutes."""
 
     key: str
-    """The same in every reading, and different for each job."""
+    """The job's identifier, which stays the same in every reading."""
     kind: TaskKind
     vm: str
     """Empty: the job doesn't say."""

@@ -69,7 +69,7 @@ class FactSubject(enum.Enum):
     VLAN = "vlan"
     """The adapter's ID."""
     CHECKPOINT = "checkpoint"
-    """Its ID."""
+    """The checkpoint's ID."""
     CHECKPOINT_NAME = "checkpoint name"
     """The name. A new checkpoint has no ID until Hyper-V has taken it."""
     CHECKPOINT_COUNT = "checkpoint count"
@@ -113,7 +113,7 @@ class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def is_of_node(self) -> bool:
-        """Return whether it's about a whole node, and not about one VM."""
+        """Return whether the goal is about a whole node, and not about one VM."""
         return not self.vm and not self.name
 
     @property
@@ -157,13 +157,13 @@ class ScriptEnd(enum.Enum):
     """How far the script of a step has got."""
 
     REFUSED = "refused"
-    """It has sent nothing."""
+    """The script has sent nothing."""
     ERROR = "error"
     UNVERIFIED = "unverified"
-    """Its commands have run, and a check after them has failed."""
+    """The script's commands have run, and a check after them has failed."""
     FINISHED = "finished"
     LOST = "lost"
-    """It has ended without saying so, and may have sent anything."""
+    """The script has ended without saying so, and may have sent anything."""
 
 
 class StepAnswer(msgspec.Struct, frozen=True, omit_defaults=True, tag="answer"):
@@ -230,7 +230,7 @@ class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
     """The message of Windows or of the step's checks."""
     output: str = ""
     timed_job: TimedJob | None = None
-    """How long it has written its disks, if it ran alone and was watched all the time."""
+    """How long the step took to write its disks, if it ran alone and was watched all the time."""
     shows_result: bool = False
     """Whether a reading shows its result, although it counts as failed because of its script's error."""
 

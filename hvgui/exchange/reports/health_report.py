@@ -33,7 +33,7 @@ from hvgui.requests.health.report import HealthReport
 
 Cells = Sequence[str]
 Table = tuple[str, Cells, Sequence[Cells]]
-"""Its title, headings and rows."""
+"""A table's title, headings and rows."""
 _MONTHS = "January February March April May June July August September October November December"
 """The names of the months, because `strftime` would use the computer's language."""
 

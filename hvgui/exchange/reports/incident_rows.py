@@ -66,15 +66,15 @@ class IncidentRow(NamedTuple):
     ending: str = ""
     """The caption after the last span."""
     is_foreseen: bool = False
-    """Whether its spans are a forecast themselves, as far as they lie ahead."""
+    """Whether the row's spans are a forecast themselves, as far as they lie ahead."""
     is_up_otherwise: bool = True
     """False: nothing is said about the time outside its spans."""
     down_label: str = ""
     """What is written in place of `Down`."""
     is_part: bool = False
-    """Whether it's a node, a volume or another part of the cluster, rather than a VM or a role."""
+    """Whether the row is a node, a volume or another part of the cluster, rather than a VM or a role."""
     is_member: bool = False
-    """Whether it's shown below its unfolded group."""
+    """Whether the row is shown below its unfolded group."""
     fold: RowFold | None = None
     vm: VmId | None = None
     node: NodeId | None = None
@@ -202,9 +202,9 @@ class _Group(NamedTuple):
     key: str
     members: list[VmOutage]
     slowest: VmOutage
-    """Its bar is drawn, because that of a group must not look better than that of any member."""
+    """The VM whose bar is drawn, because a group's bar must not look better than that of any member."""
     is_joined: bool = False
-    """Whether it stands for several rows that would have looked the same."""
+    """Whether the group stands for several rows that would have looked the same."""
 
 
 class _VmRows:

@@ -213,7 +213,10 @@ class _ChartBuilder(ChartDrawing):
         self._y = 0.0
         self._simulated_count = sum(bool(row.steps) for row in forecast.night.nodes)
         self._is_unfinished = Stage.FIRST_RUN not in forecast.stages
-        """While it is, only the nodes that have been simulated are drawn, and no verdict on the night."""
+        """Whether the first run is unfinished.
+
+        Then only the nodes that have been simulated are drawn, and no verdict on the night.
+        """
         self._enlarged: NightScale | None = None
         self._scale = self._time_scale()
 

@@ -43,7 +43,7 @@ class TrialRow(NamedTuple):
     title: str
     cells: tuple[str, ...]
     details: list[str]
-    """Why it was refused, and why VMs stay offline or can't be moved."""
+    """Why the trial was refused, and why VMs stay offline or can't be moved."""
 
 
 def what_if_html(report: WhatIfReport, cluster: Cluster, caveat: str = "") -> Iterator[str]:
@@ -83,7 +83,7 @@ def case_clause(case: WhatIfCase, cluster: Cluster) -> str:
 
 
 def title_of(case: WhatIfCase, cluster: Cluster) -> str:
-    """Return the same to stand alone. The name of a node keeps its spelling."""
+    """Return the case as a title. The name of a node keeps its spelling."""
     clause = case_clause(case, cluster)
     begins_with_node = case.kind in (WhatIfKind.CRASH, WhatIfKind.NODE_AND_DRIVE, WhatIfKind.DRAIN)
     return clause if begins_with_node else capitalized(clause)
@@ -223,7 +223,7 @@ def has_assumed_figures(outcome: WhatIfOutcome, cluster: Cluster) -> bool:
 
 
 def trial_cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
-    """Return its VMs, those that stay offline, the longest downtime, clients, overloaded nodes and duration."""
+    """Return a trial's VMs, those that stay offline, the longest downtime, clients, overloaded nodes and duration."""
     if outcome.refused:
         return ("refused", "", "", "", "", "")
     down = str(len(outcome.offline))

@@ -55,7 +55,7 @@ class WrittenLines:
 
     @property
     def changed_vm(self) -> VirtualMachine | None:
-        """The same VM, unless the commands only export it, and then work on its copy."""
+        """The VM that the commands change. None if they only export the request's VM, and then work on its copy."""
         return None if self.has("Import-VM") else self.named_vm
 
 

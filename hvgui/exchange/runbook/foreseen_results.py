@@ -51,7 +51,7 @@ _NAME_THEIR_RESULTS = (
     *(ExpandDisk, DeleteDetachedDisk, RevertVm, SetGpus),
     *(StartVm, ShutDownVm, TurnOffVm, SaveVm, PauseVm, ResumeVm, DeleteSavedState),
 )
-"""Their guards take nothing but names from the cluster afterward."""
+"""The requests whose guards take nothing but names from the cluster afterward."""
 
 
 class ForeseenResults:

@@ -58,7 +58,7 @@ class Parameter(msgspec.Struct, frozen=True):
 
     name: str
     prompt: str
-    """Its description, as a PowerShell literal."""
+    """The parameter's description, as a PowerShell literal."""
 
 
 class StepForecast(msgspec.Struct, frozen=True):
@@ -82,13 +82,13 @@ class StepForecast(msgspec.Struct, frozen=True):
     slow_interruption_seconds: float = 0.0
     """The longest blackout at the slow end of its migration's range."""
     has_unread_size: bool = False
-    """Whether it copies a file whose size has no known limit, so that its duration has none either."""
+    """Whether the step copies a file whose size has no known limit, so that its duration has none either."""
     is_assumed: bool = False
-    """Whether its times rest on a stand-in for the size of a VM."""
+    """Whether the step's times rest on a stand-in for the size of a VM."""
     has_made_up_clients: bool = False
     """Whether `connections_lost` and `clients` rest on stand-ins, so that no text gives them."""
     job_to_time: TimedJob | None = None
-    """What it writes, if its real time would teach a speed."""
+    """What the step writes, if its real time would teach a speed."""
 
     @property
     def lost_cell(self) -> str:
@@ -134,7 +134,7 @@ class StepForecast(msgspec.Struct, frozen=True):
 
     @property
     def duration(self) -> str:
-        """How long it took, in words."""
+        """How long the step took, in words."""
         if self.has_unread_size:
             return "unknown time"
         if self.range_seconds is not None:
@@ -175,7 +175,7 @@ class StepCode(enum.Enum):
 
     FINAL = "final"
     UPGRADE = "upgrade"
-    """It installs the next release of Windows."""
+    """The step installs the next release of Windows."""
 
 
 class RunbookStep(msgspec.Struct, frozen=True):
@@ -190,7 +190,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     patience_minutes: int = 5
     """How long to wait for them."""
     number: int = 0
-    """Its position in the rehearsal, from 1. Steps keep their numbers in a selection."""
+    """The step's position in the rehearsal, from 1. Steps keep their numbers in a selection."""
     forecast: StepForecast = StepForecast()
     remarks: tuple[str, ...] = ()
     """Whole sentences on what can't move and what is at risk."""
@@ -208,7 +208,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     begin_by: str = ""
     """For a drain in a maintenance plan: the latest clock time to begin, so that its nodes finish within the window."""
     takes_node_out: bool = False
-    """Whether it takes a node out of service. Only then does a difference from the lab fail the preflight."""
+    """Whether the step takes a node out of service. Only then does a difference from the lab fail the preflight."""
     warnings: tuple[str, ...] = ()
     """The remarks that the preflight repeats, because the step may not be allowed on this cluster."""
     drains: tuple[str, ...] = ()
@@ -218,7 +218,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     stops_vms: bool = False
     """Whether those lines also apply when a later step fails."""
     early: tuple[str, ...] = ()
-    """Those of its guards that the preflight already checks."""
+    """The step's guards that the preflight already checks."""
     depends_on: tuple[Dependency, ...] = ()
     interruptions: tuple[Interruption, ...] = ()
     restores: tuple[VmId, ...] = ()
@@ -243,12 +243,18 @@ class RunbookStep(msgspec.Struct, frozen=True):
 
     @property
     def has_untimed_work(self) -> bool:
-        """Return whether it includes manual work that the forecast doesn't cover. An installation's forecast does."""
+        """Return whether the step includes manual work that the forecast doesn't cover.
+
+        An installation's forecast does.
+        """
         return bool(self.instructions) and not self.is_by_hand and self.phase is not NightStep.INSTALL
 
     @property
     def has_forecast(self) -> bool:
-        """Return whether it has a duration. Of manual steps, only an installation whose time was chosen has one."""
+        """Return whether the step has a duration.
+
+        Of manual steps, only an installation whose time was chosen has one.
+        """
         return not self.is_by_hand or (self.phase is NightStep.INSTALL and self.forecast.seconds > 0.0)
 
     @property
@@ -286,7 +292,7 @@ class Runbook(msgspec.Struct, frozen=True):
     has_modules: bool
     """Whether that release has the Hyper-V module and PowerShell 3: Windows Server 2012 or later."""
     needs_old_module: bool
-    """Whether it is managed by version 1.1 of that module, which later releases include: Windows Server 2012 R2."""
+    """Whether the release needs version 1.1 of the Hyper-V module, which later ones include: Windows Server 2012 R2."""
     lab: str
     """The name of the lab's file."""
     rehearsed: str
@@ -319,12 +325,12 @@ class Runbook(msgspec.Struct, frozen=True):
 
     @property
     def is_standalone(self) -> bool:
-        """Whether it's for one host without a cluster."""
+        """Whether the runbook is for one host without a cluster."""
         return bool(self.host_product)
 
     @property
     def target(self) -> tuple[str, str]:
-        """Return what it runs on, as a label and a text."""
+        """Return what the runbook runs on, as a label and a text."""
         if self.is_standalone:
             return "Host", f"{self.cluster}, {self.host_product}"
         return "Cluster", f"{self.cluster}, Windows Server {self.platform}"
@@ -462,7 +468,7 @@ def code_of(command: str) -> str:
 
 
 def wrapped(command: str, columns: int) -> str:
-    """Return the same command in several lines if it's too long. They break after a pipe or before a parameter."""
+    """Return a command in several lines if it's too long. They break after a pipe or before a parameter."""
 
     def in_lines(code: str, texts: list[str]) -> str:
         first, *parts = _LINE_BREAK.split(code)

@@ -68,7 +68,7 @@ class _Write(NamedTuple):
     path: str
     size: str
     in_lab: Mapping[StoragePlace, int] | None = None
-    """Its bytes in each place, if the lab accepts the request even where they don't fit."""
+    """The bytes written to each place, if the lab accepts the request even where they don't fit."""
 
 
 class _OwnGuard(NamedTuple):

@@ -45,7 +45,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, RecordExport
 
 _TAKE_NODE_OUT = (DrainNode, PauseNode, ShutDownNode, StopClusterService)
 _CHECKED_IN_TURN = (NodeRequest, PatchNodes, NewVm, CloneVm, ImportVm, RecordExport)
-"""Their guards must see what the requests before them have left: the other nodes, and the free space."""
+"""Requests whose guards must see what earlier requests have left: the other nodes, and the free space."""
 
 
 def standalone(step: RunbookStep, cluster: Cluster) -> RunbookStep:

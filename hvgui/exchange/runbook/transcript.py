@@ -50,7 +50,10 @@ _CODES_BY_TITLE = (
     (re.compile("Check the final state"), StepCode.FINAL),
     (re.compile("Install Windows Server.*"), StepCode.UPGRADE),
 )
-"""The same for steps without a code. These are the words of released scripts, so they stay if a title changes."""
+"""How to tell a step's code from its title.
+
+These are the words of released scripts, so they stay if a title changes.
+"""
 
 
 class StepResult(enum.StrEnum):

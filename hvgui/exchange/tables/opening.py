@@ -131,7 +131,7 @@ class OpenedTable(msgspec.Struct):
         return (*(sheet.name for sheet in exported), *(sheet.name for sheet in self.sheets))
 
     def read(self, columns: Mapping[ColumnMeaning, str], answers: Answers | None = None) -> ListedInventory:
-        """Return its VMs. Raises TableError, which is an OpenQuestionError if an answer would help.
+        """Return the table's VMs. Raises TableError, which is an OpenQuestionError if an answer would help.
 
         To select or leave out a sheet, answer its `sheets.sheet_subject`.
         """
@@ -177,7 +177,7 @@ def open_table(path: Path, told: ReadingProgress = lambda _: None, limit: VmLimi
 
 
 def _sheets(tables: Tables, names: Iterable[str], on_sheet: ReadingProgress) -> list[SourceTable]:
-    """Return those of these sheets that aren't empty."""
+    """Return the named sheets that aren't empty."""
     sheets = []
     for name in names:
         on_sheet(name)
@@ -298,7 +298,7 @@ class _Sheet:
         if self.size_bytes > MAX_UNPACKED_BYTES:
             raise TooLargeError
         self._max_rows = self.size_bytes // len("<row><c><v>1</v></c></row>")
-        """It can't have more non-empty rows than this."""
+        """The maximum number of non-empty rows that a sheet of this size can have."""
 
     def has_more_rows(self, count: int) -> bool:
         if self._max_rows <= count:

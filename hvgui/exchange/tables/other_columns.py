@@ -99,7 +99,7 @@ class ReadSoFar(msgspec.Struct, frozen=True):
     memory_bytes: Sequence[int]
     disk_bytes: Sequence[int]
     can_grow: Sequence[bool]
-    """Whether it runs and may use Dynamic Memory, and its assigned memory isn't given."""
+    """Whether each VM runs and may use Dynamic Memory, and its assigned memory isn't given."""
     processors_heading: str
     is_disk_total: bool
     """Whether the column of disks says that it holds the sum."""

@@ -70,7 +70,7 @@ class VmRow(msgspec.Struct, gc=False):
     count: int = 1
     """How many VMs it stands for."""
     names: Sequence[str] = ()
-    """Their names, if the row gives them."""
+    """The names of the VMs, if the row gives them."""
 
     @property
     def disk_bytes(self) -> int:

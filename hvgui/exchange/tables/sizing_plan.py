@@ -59,7 +59,7 @@ class PlannedPool(msgspec.Struct, frozen=True):
 
     @property
     def description(self) -> str:
-        """Return its drives, its reserve and its usable capacity as a sentence."""
+        """Return the pool's drives, reserve and usable capacity as a sentence."""
         drives = self.record.drives
         reserve = f"a reserve of {format_bytes(self.reserve_bytes)}" if self.reserve_bytes else "no reserve for repairs"
         return (
@@ -134,7 +134,7 @@ class PlannedNode(msgspec.Struct, frozen=True):
 
     @property
     def memory_for_vms_bytes(self) -> int:
-        """Return its memory without the parent partition's reserve."""
+        """Return the node's memory without the parent partition's reserve."""
         return max(0, self.memory_bytes - self.reserve_bytes)
 
     @property

@@ -151,7 +151,7 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def storage_doubt(self) -> str:
-        """Return why it isn't known whether the storage is enough, as a clause. Empty: it is known."""
+        """Return a clause on why the storage can't be judged. Empty: it's known whether there is enough."""
         if not self.fits_storage:
             return ""
         if self.without_disks == len(self.vms):

@@ -113,7 +113,7 @@ class LongTable(Protocol):
     """A sheet or file that can be examined without reading all of it. Its methods raise TableError."""
 
     def has_more_rows(self, count: int) -> bool:
-        """Return whether it has more than this many non-empty rows."""
+        """Return whether the table has more than this many non-empty rows."""
         ...
 
     def first_rows(self, count: int, columns: Collection[int] = ()) -> list[list[object]]:
@@ -159,7 +159,7 @@ class SourceTable:
         self.used: set[int] = set()
         """The columns that `use` has found."""
         self.why_partial = ""
-        """Why it may have only some of the VMs, as a clause, if its file shows that outside the cells."""
+        """Why the table may have only some of the VMs, as a clause, if its file shows that outside the cells."""
         self.know_without("")
 
     @property
@@ -437,10 +437,10 @@ class ListedVm(msgspec.Struct, frozen=True, gc=False):
     memory_bytes: int
     disks: tuple[ListedDisk, ...] = ()
     cluster: str = ""
-    """Where it runs today; empty: the table doesn't say."""
+    """Where the VM runs today; empty: the table doesn't say."""
     host: str = ""
     system: str = ""
-    """Its guest's operating system; empty: not given."""
+    """The guest's operating system; empty: not given."""
     networks: tuple[str, ...] = ()
     guid: str = ""
     generation: int = 1
@@ -448,7 +448,7 @@ class ListedVm(msgspec.Struct, frozen=True, gc=False):
     is_on: bool = True
     is_template: bool = False
     busy_share: float | None = None
-    """How much of its processors it uses (0..1)."""
+    """The share of its processors that the VM uses (0..1)."""
     used_memory_bytes: int | None = None
     """The memory that its guest uses."""
     is_memory_known: bool = True
@@ -462,13 +462,13 @@ class ListedVm(msgspec.Struct, frozen=True, gc=False):
     """As a share of its memory (0..1)."""
     iops_load: MeasuredLoad | None = None
     guest_memory: GuestMemory | None = None
-    """Its settings, Dynamic Memory too, and what its guest writes. `memory_bytes` is then what it holds now."""
+    """The VM's settings, Dynamic Memory too, and what its guest writes. `memory_bytes` is then what it holds now."""
     load: Load | None = None
     """The load that goes with `guest_memory`."""
 
     @property
     def runs(self) -> bool:
-        """Whether it's running."""
+        """Whether the VM is running."""
         return self.is_on and not self.is_template
 
     @property

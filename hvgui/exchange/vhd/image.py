@@ -465,7 +465,7 @@ class VhdxImage(Image):
 
     @property
     def was_closed(self) -> bool:
-        """Return whether its log is empty. A disk that is in use, or that lost power, still has log entries."""
+        """Return whether the disk's log is empty. A disk that is in use, or that lost power, still has log entries."""
         return self.header.log_id == vhdx_format.NOBODY
 
     def fill(self, out: memoryview, offset: int) -> None:

@@ -41,7 +41,7 @@ class ClusterChange:
     """What will be different."""
 
     cluster: Cluster
-    """As it is before the change."""
+    """The cluster before the change."""
     targets: Mapping[VmId, NodeId]
     """The target nodes of the VMs that move."""
     dress: Callable[[NodeCard, bool], NodeCard]

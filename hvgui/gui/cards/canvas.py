@@ -25,7 +25,10 @@ _FRAME_MS, _DOTS_MS = 16, 33
 _MAX_REDRAWN = 5
 """Maximum number of small cards redrawn per frame. Others show their previous picture for a few more frames."""
 _MAX_FIRST_DRAWN = 8
-"""The same for small cards without a picture of their size. Others are blank or stretched for a few more frames."""
+"""Maximum number of small cards without a picture of their size that are drawn per frame.
+
+Others are blank or stretched for a few more frames.
+"""
 _MAX_MOVING = 200
 """If more tiles move at once, they jump."""
 

@@ -53,7 +53,7 @@ class Outlook:
     touched: Sequence[VmId] = ()
     """The VMs that have names on the cards, in this order. Those that move or are in trouble have them anyway."""
     arrived: frozenset[VmId] = frozenset()
-    """Those of them that the job has moved."""
+    """The VMs in `touched` that the job has moved."""
     restarting: frozenset[VmId] = frozenset()
     """The arriving VMs that still run, but will fail and start anew."""
     nodes: Mapping[NodeId, NodeMark] = field(default_factory=dict)

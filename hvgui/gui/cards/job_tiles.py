@@ -122,7 +122,7 @@ def _block_of_alike(tiles: Sequence[VmTile], focus: JobFocus, *, is_rest: bool) 
 
 
 def _mixed_block(tiles: Sequence[VmTile]) -> Block:
-    """It has the color of the VM that is worst off."""
+    """Return one block for several tiles, in the color of the VM that is worst off."""
     tones = {tile.tone for tile in tiles}
     worst = next((tone for tone in (Rating.BAD, Rating.WARNING) if tone in tones), None)
     name = tr("{count} VMs affected", count=len(tiles))

@@ -71,7 +71,7 @@ class PictureMaker:
         self.landings: Mapping[VmId, NodeId] = {}
         """Where VMs will be according to a forecast or a drag."""
         self.restarting: Collection[VmId] = ()
-        """Those of them that will start anew there, with their startup memory."""
+        """The VMs in `landings` that will start anew there, with their startup memory."""
         self.harm_tones = HarmTones()
         self.offers: Mapping[Ref, DropOffer] = {}
         self.key: Key = ()

@@ -32,7 +32,7 @@ class VmTile(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def size_text(self) -> str:
-        """Its memory."""
+        """The VM's memory as text."""
         return marked(format_bytes(self.size_bytes), self.is_size_assumed)
 
 
@@ -87,7 +87,7 @@ class NodeCard(msgspec.Struct, frozen=True, gc=False):
     resting: tuple[VmTile, ...] = ()
     """VMs that use no memory. They are shown in a thin row below the others."""
     icon: Drawing = (Kind.NODE.icon, Ink.MUTED)
-    """That of its look. The default is for a server that is only planned."""
+    """The icon of the node's state. The default is for a server that is only planned."""
     state: str = ""
     """A few words for any state other than up."""
     tone: Tone | None = None
@@ -106,9 +106,9 @@ class NodeCard(msgspec.Struct, frozen=True, gc=False):
     short_footer: str = ""
     """The footer for the head of a card that has no room for it below its tiles, if that differs."""
     memory_percent: int | None = None
-    """How much of its memory is in use. None: that isn't known, or the node is down."""
+    """How much of the node's memory is in use. None: that isn't known, or the node is down."""
     coming_memory_percent: int | None = None
-    """The same once the dashed VMs have arrived."""
+    """How much of the node's memory is in use once the dashed VMs have arrived."""
     focus: JobFocus | None = None
     """Only in a job's dialog."""
     host: HostMemory | None = None
@@ -151,11 +151,11 @@ class VolumeCard(msgspec.Struct, frozen=True, gc=False):
     use: str
     """`6.2 of 10 TB`."""
     note: str = ""
-    """Its coordinator, or its state if that has a tone."""
+    """The volume's coordinator, or its state if that has a tone."""
     tone: Tone | None = None
     """Only if access isn't direct."""
     use_tone: Tone | None = None
-    """Only if it's nearly full."""
+    """The color of the usage, only if the volume is nearly full."""
     offer: DropOffer | None = None
     icon: Drawing = (Kind.VOLUME.icon, Ink.TEXT)
 
@@ -181,7 +181,7 @@ class ClusterPicture(msgspec.Struct, frozen=True, gc=False):
     is_moving: bool = False
     """Whether time passes, so that dots move along the lines."""
     is_of_job: bool = False
-    """Whether its cards have a `focus`. They need less room then."""
+    """Whether the picture's cards have a `focus`. They need less room then."""
 
     @property
     def cards(self) -> tuple[NodeCard, ...]:

@@ -88,7 +88,7 @@ class UnshadedVms:
                 self._vms.remove(vm)
 
     def vms(self, coloring: TileColoring, cluster: Cluster) -> list[VmId]:
-        """Return their IDs. A followed cluster has none, because it measures its loads."""
+        """Return the IDs of the unshaded VMs. A followed cluster has none, because it measures its loads."""
         made_from = (coloring, id(cluster.sources), cluster.last_vm_id)
         if made_from != self._made_from:
             self._made_from = made_from

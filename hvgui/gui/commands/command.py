@@ -63,7 +63,7 @@ class MenuEntry(msgspec.Struct, frozen=True):
     """Why the entry is unavailable, or an empty string."""
     explanation: str = ""
     checked: bool | None = None
-    """Whether it has a check mark. None if it can't have one."""
+    """Whether the entry has a check mark. None if it can't have one."""
 
 
 class CommandPage(msgspec.Struct, frozen=True):
@@ -76,7 +76,7 @@ class CommandPage(msgspec.Struct, frozen=True):
     needs: Callable[[Profile], bool] | None = None
     """Returns whether a release supports it."""
     not_applicable: Callable[[Cluster], str] | None = None
-    """Returns why it has nothing to show for a cluster, or an empty string."""
+    """Returns why the page has nothing to show for a cluster, or an empty string."""
     needs_cluster: bool = False
     """Whether a standalone host goes without it."""
 
@@ -113,17 +113,23 @@ class Command(msgspec.Struct, frozen=True):
     """For a command without requests: returns why each selected object doesn't allow it."""
     checked: Callable[[CommandContext], bool] | None = None
     asks: bool = False
-    """Whether it asks for confirmation and shows what will be lost."""
+    """Whether the command asks for confirmation and shows what will be lost."""
     explanation: str = ""
     changes: bool | None = None
-    """Whether it changes the lab, which isn't possible in the past. None means that it does if it acts on objects."""
+    """Whether the command changes the lab, which isn't possible in the past.
+
+    None means that it does if it acts on objects.
+    """
     needs: Callable[[Profile], bool] | None = None
     """Returns whether a release supports it.
 
     If not, menus omit it and the palette names the first release that does.
     """
     not_applicable: Callable[[CommandContext], str] | None = None
-    """Returns why it doesn't apply to the open lab's kind of storage, or an empty string. Menus then omit it."""
+    """Returns why the command doesn't apply to the open lab's kind of storage, or an empty string.
+
+    Menus then omit it.
+    """
     needs_cluster: bool = False
     """Whether a standalone host goes without it: in menus, in the header and in the palette."""
     needs_host: bool = False
@@ -131,12 +137,12 @@ class Command(msgspec.Struct, frozen=True):
     naming: Callable[[CommandContext], str] | None = None
     """Returns the current title if it has more detail than `title`: `Undo Live migrate SQL01 to NODE2`."""
     followed: bool | Command = True
-    """Whether it applies to a followed cluster too, or the command that takes its place there, under the same ID.
+    """Whether the command applies to a followed cluster too, or its replacement there, under the same ID.
 
     Its requests never reach that cluster: they are forecast, and can be copied as PowerShell or rehearsed in a lab.
     """
     is_real_step: bool = False
-    """Whether it leads to the confirmation of a step on a followed cluster. See `with_real_step`."""
+    """Whether the command leads to the confirmation of a step on a followed cluster. See `with_real_step`."""
 
     def as_offered(self, context: CommandContext) -> Command:
         """Return the command itself, or what takes its place on the followed cluster that is shown."""
@@ -148,19 +154,19 @@ class Command(msgspec.Struct, frozen=True):
         return self.followed
 
     def why_withheld(self, bridge: Bridge | None) -> str:
-        """Return why it's disabled on the followed cluster that is shown, or an empty string."""
+        """Return why the command is disabled on the followed cluster that is shown, or an empty string."""
         if self.followed is False and bridge is not None and bridge.following is not None:
             return tr(ONLY_IN_A_LAB)
         return ""
 
     @property
     def is_global(self) -> bool:
-        """Whether it works without selected objects."""
+        """Whether the command works without selected objects."""
         return not self.on
 
     @property
     def changes_lab(self) -> bool:
-        """Whether it changes the lab."""
+        """Whether the command changes the lab."""
         return bool(self.on) if self.changes is None else self.changes
 
     def named(self, context: CommandContext) -> str:

@@ -142,7 +142,7 @@ class CommandContext:
         """The PowerShell commands that match the requests of this window, oldest first."""
 
     def about(self, refs: tuple[Ref, ...]) -> CommandContext:
-        """Return the same context with another selection."""
+        """Return a copy of the context with another selection."""
         other = CommandContext(self.window, self.parent)
         other.bridge = self.bridge
         other.cluster_view = self.cluster_view
@@ -152,7 +152,7 @@ class CommandContext:
         return other
 
     def over(self, parent: QWidget) -> CommandContext:
-        """Return the same context for dialogs that open over another one."""
+        """Return a copy of the context for dialogs that open over another one."""
         other = self.about(self.refs)
         other.parent = parent
         return other

@@ -46,7 +46,7 @@ class LineJobs(QObject):
         self._read: set[Job[Any]] = set()
         self._followed: set[Job[Any]] = set()
         self._answers: dict[Job[Any], Brief] = {}
-        """Those of the running jobs that are followed, until one changes. The line asks several times in a frame."""
+        """The answers of the followed running jobs, until one changes. The line asks several times in a frame."""
         self._closed: set[object] = set()
         self.changed.connect(self._forget_answers)
 

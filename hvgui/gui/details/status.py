@@ -69,7 +69,7 @@ class Status(msgspec.Struct, frozen=True):
     icon: str = ""
     """An icon in place of the usual one of the tone."""
     aside: str = ""
-    """How long it takes, shown beside its progress."""
+    """How long the work takes, shown beside its progress."""
     steps: tuple[ProgressStep, ...] = ()
     actions: tuple[StatusAction, ...] = ()
     next_ns: int | None = None
@@ -93,7 +93,7 @@ class Status(msgspec.Struct, frozen=True):
 
     @property
     def rating(self) -> Rating:
-        """How serious it is. A tone that is only a color is plain information."""
+        """How serious the status is. A tone that is only a color is plain information."""
         return self.tone if isinstance(self.tone, Rating) else NEUTRAL
 
     @property

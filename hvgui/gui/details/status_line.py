@@ -136,7 +136,7 @@ class StatusLine(QFrame):
 
     @property
     def is_needed(self) -> bool:
-        """Whether it has anything to add to the page."""
+        """Whether the line has anything to add to the page."""
         return not self._is_above_answer or (self.status is not None and self.status.tone in _TROUBLE)
 
     def stand_above_answer(self, is_above_answer: bool) -> None:

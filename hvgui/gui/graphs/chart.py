@@ -103,7 +103,7 @@ class Chart(Graph, QWidget):
     """Emitted with the moment under the pointer or the keyboard cursor in seconds, or None when it leaves."""
 
     is_measured = False
-    """Whether its lines come from readings, which can lack values for a while."""
+    """Whether the chart's lines come from readings, which can lack values for a while."""
 
     present_seconds: float | None = None
     """The moment that the time axis calls "now". Without one, the axis shows the clock."""

@@ -57,7 +57,7 @@ class GraphHistory(QObject):
         self.large_chart_title = ""
         """The graph that was last shown large. The next object's page opens on it too."""
         self._long_pasts: dict[float, PastMetrics] = {}
-        """Those of a recording that reach further back, by their length. The longer ones are coarser."""
+        """The past metrics of a recording that reach further back, by their length. The longer ones are coarser."""
         if bridge.time_ns > 0:
             self._past.ask()
         if bridge.latest is not None:

@@ -25,9 +25,9 @@ _MARGIN = 2.0
 class _Entry:
     style: LineStyle
     place: int
-    """Its position among the lines."""
+    """The entry's position among the lines."""
     figure: str | None = None
-    """Its value as text. None leaves the entry out."""
+    """The entry's value as text. None leaves the entry out."""
     widest: str = ""
     """The widest value so far, for which it keeps room, so that the entries don't move with every sample."""
 

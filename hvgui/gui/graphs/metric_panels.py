@@ -70,7 +70,7 @@ class MetricsPanel(GraphPanel):
     def __init__(self, bridge: Bridge, title: str, parent: QWidget | None = None) -> None:
         super().__init__(bridge, title, parent)
         self.is_measured = bridge.following is not None
-        """Whether its values come from readings, which lack what only a simulation knows."""
+        """Whether the panel's values come from readings, which lack what only a simulation knows."""
         self.offer_spans()
 
     def add_chart(self, style: ChartStyle) -> Chart:

@@ -49,7 +49,7 @@ def blackout_bands(series: MigrationSeries) -> tuple[ShadedBand, ...]:
 
 
 def pause_bands(series: MigrationSeries) -> tuple[ShadedBand, ...]:
-    """Return the same area, in the color of the last bar of the passes if it's that of a live migration."""
+    """Return the area of the blackout. For a live migration, it has the color of the last bar of the passes."""
     if series.kind is not TaskKind.LIVE_MIGRATION:
         return blackout_bands(series)
     return tuple(replace(band, role=ColorRole.PAUSE) for band in blackout_bands(series))

@@ -45,7 +45,7 @@ class MigrationScene:
     task: Task | None = None
     """The real task, once it has been requested."""
     expected: Task | None = None
-    """The same task as it ends in the forecast."""
+    """The migration's task as it ends in the forecast."""
     preview: Preview | None = None
     """The run that `expected` comes from, if it has graphs."""
     phase_seconds: dict[Phase, float] = field(default_factory=dict)

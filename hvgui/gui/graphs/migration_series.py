@@ -67,7 +67,7 @@ class MigrationSeries:
     kind: TaskKind
     start_seconds: float
     end_seconds: float
-    """When it ended, or the last known moment of a running one."""
+    """When the migration ended, or the last known moment of a running one."""
     has_ended: bool
     rest: Line = EMPTY_LINE
     """The remaining memory, in bytes."""
@@ -94,7 +94,7 @@ class MigrationSeries:
         return self.result.stall_seconds if self.result is not None else 0.0
 
     def shifted(self, by_seconds: float) -> MigrationSeries:
-        """Return the same data with another start time."""
+        """Return a copy of the series with another start time."""
         passes = tuple(
             replace(span, start_seconds=span.start_seconds + by_seconds, end_seconds=span.end_seconds + by_seconds)
             for span in self.passes

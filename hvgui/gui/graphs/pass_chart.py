@@ -59,9 +59,9 @@ class PassBar:
     note: str | None = None
     """Written below a measured bar instead of `seconds`."""
     rough_text: str = ""
-    """The same for a forecast bar whose time is a guess."""
+    """Written instead of `seconds` below a forecast bar whose time is a guess."""
     reference_bytes: float = 0.0
-    """The same pass of another forecast, which stands beside it in gray."""
+    """The bytes of this pass in another forecast, which stands beside it in gray."""
     is_missing: bool = False
     """Whether only that other forecast has this pass."""
 
@@ -167,7 +167,7 @@ class PassChart(PaintedGraph):
         self._empty_text = ""
         self._stop_text = ""
         self._compared_names: tuple[str, ...] = ()
-        """Those of the forecast and of its reference, while two are compared."""
+        """The names of the forecast and of its reference, while two are compared."""
         self._compared_bars: tuple[tuple[PassBar, ...], ...] = ()
         self.note = ""
         self.setToolTip(
@@ -270,7 +270,7 @@ class PassChart(PaintedGraph):
         self._paint_note(painter, area, scale)
 
     def _paint_note(self, painter: QPainter, area: QRectF, scale: _LogScale) -> None:
-        """It follows the labels of the highest bars. If the passes don't shrink, they leave it no room."""
+        """Paint the note after the labels of the highest bars. If the passes don't shrink, they leave it no room."""
         line = self.fontMetrics().height()
         tops = [scale.y_of(max(bar.to_send_bytes, bar.threshold_bytes)) for bar in self.bars]
         high_count = max((count for count, top in enumerate(tops, 1) if top < area.top() + line), default=0)

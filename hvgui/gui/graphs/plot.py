@@ -309,7 +309,7 @@ class _BandItems:
         view_box.addItem(self._rectangle, ignoreBounds=True)
         self.label = PlotLabel(view_box)
         self.is_dominant = False
-        """Whether it's wide, and has the strong color of a blackout or a stall."""
+        """Whether the band is wide, and has the strong color of a blackout or a stall."""
 
     def show(self, band: ShadedBand, bounds: QRectF, room: LabelRoom, grid: Sequence[float], font: QFont) -> None:
         """Place it in the visible span, at least a few pixels wide. A step's label is omitted if it doesn't fit."""
@@ -337,7 +337,7 @@ class _BandItems:
         self.label.place_in_band(room, left, right, grid, may_leave=not is_step)
 
     def hide(self) -> None:
-        """Hide it."""
+        """Hide the band."""
         self.is_dominant = False
         self._rectangle.hide()
         self.label.hide()

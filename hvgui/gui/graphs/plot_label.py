@@ -38,7 +38,7 @@ class PlotLabel:
         self._ground.setOpacity(_GROUND_OPACITY)
         view_box.addItem(self.item, ignoreBounds=True)
         self.area = QRectF()
-        """Where it is, in pixels."""
+        """Where the label is, in pixels."""
         self._size = QSizeF()
         self._look: object = None
         self._place: _Place | None = None
@@ -65,14 +65,17 @@ class PlotLabel:
         self._ground.setBrush(QBrush() if ground is None else QBrush(ground))
 
     def hide(self) -> None:
-        """Hide it."""
+        """Hide the label."""
         self.item.hide()
         self._place = None
 
     def place_in_band(
         self, room: LabelRoom, left: float, right: float, grid: Sequence[float], *, may_leave: bool
     ) -> None:
-        """Show it as high as possible between two pixels, or if it `may_leave`, beside them. `grid`: its values."""
+        """Show the label as high as possible between two pixels, or if it `may_leave`, beside them.
+
+        `grid`: its values.
+        """
         width = self._size.width()
         lefts = []
         if right - left >= width + 4:
@@ -95,7 +98,7 @@ class PlotLabel:
         self._settle(room, lefts, choices(), basis=(len(lefts), tuple(grid)), is_optional=not may_leave)
 
     def place_at_level(self, room: LabelRoom, value: float, now_seconds: float) -> None:
-        """Show it beside a horizontal line, as far left as possible: above, because curves stay below a maximum."""
+        """Show the label as far left as possible above a horizontal line, because curves stay below a maximum."""
         width = self._size.width()
         last_left = max(_GAP, room.size.width() - width - _GAP)
         lefts = [_GAP + (last_left - _GAP) * column / _LIMIT_COLUMNS for column in range(_LIMIT_COLUMNS + 1)]

@@ -32,7 +32,7 @@ class ButtonState:
 
     text: str
     why_not: str = ""
-    """Why it's disabled."""
+    """Why the button is disabled."""
     tip: str = ""
 
 

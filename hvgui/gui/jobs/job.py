@@ -76,7 +76,7 @@ class Job(QObject, Generic[D]):
     task_kinds: ClassVar[tuple[TaskKind, ...]] = ()
     """The tasks that such a job can be made from."""
     operation_requests: ClassVar[tuple[str, ...]] = ()
-    """The same for operations, by the name of their request, such as `drain-node`."""
+    """The operations that such a job can be made from, by the name of their request, such as `drain-node`."""
 
     lab_backend_class: ClassVar[type[Backend]] = LabBackend
     """Another one is for a job that doesn't hand its requests to the lab at once, such as an export."""
@@ -143,7 +143,7 @@ class Job(QObject, Generic[D]):
 
     @property
     def chip_title(self) -> str:
-        """Its name beside Tasks, for a job that is more than its tasks. Empty: it's named after them."""
+        """The job's name beside Tasks, if it's more than its tasks. Empty: it's named after them."""
         return ""
 
     def next_step(self) -> NextStep | None:
@@ -151,7 +151,7 @@ class Job(QObject, Generic[D]):
         return None
 
     def can_be_repeated(self) -> bool:
-        """Return whether its form has anything left to offer after its end."""
+        """Return whether the job's form has anything left to offer after its end."""
         return True
 
     def focus_on(self, vm: VmId) -> None:
@@ -159,11 +159,11 @@ class Job(QObject, Generic[D]):
 
     @property
     def has_measurements(self) -> bool:
-        """Whether its answer describes the readings of a real cluster, which say more than the state of the step."""
+        """Whether the job's answer describes a real cluster's readings, which say more than the step's state."""
         return False
 
     def freed_places(self) -> list[StoragePlace]:
-        """Return where it may make room. Its next step is then to resume the VMs that were paused there."""
+        """Return where the job may make room. Its next step is then to resume the VMs that were paused there."""
         return []
 
     relieved_place: StoragePlace | None = None
@@ -190,7 +190,7 @@ class Job(QObject, Generic[D]):
         return any(part.has_task(task) for part in self.parts)
 
     def running_tasks(self) -> list[Task]:
-        """Return its tasks that are queued or running."""
+        """Return the job's tasks that are queued or running."""
         return [part.task for part in self.parts if part.task is not None and part.phase.is_active]
 
     def ends_ns(self) -> list[int]:
@@ -199,7 +199,7 @@ class Job(QObject, Generic[D]):
 
     @property
     def written_ns(self) -> int | None:
-        """When it stopped writing files. The start of a new VM may follow."""
+        """When the job stopped writing files. The start of a new VM may follow."""
         tasks = self.parts.tasks
         if not tasks or self.parts.have_active:
             return self.times.ended_ns
@@ -245,7 +245,7 @@ class Job(QObject, Generic[D]):
         return preview.harm or NO_HARM
 
     def harm_since_sent(self) -> Harm | None:
-        """Return what it has done to VMs, and still will. None: only the readings of a real cluster can tell."""
+        """Return what the job has done to VMs, and still will. None: only the readings of a real cluster can tell."""
         return self.sent_harm.current() if self.backend.is_simulated else None
 
     @property
@@ -255,7 +255,7 @@ class Job(QObject, Generic[D]):
 
     @property
     def drawn_range(self) -> TimeRange | None:
-        """The same for a graph, which keeps the last one while a new forecast is calculated."""
+        """The range of the draft's duration for a graph, which keeps it while a new forecast is calculated."""
         preview = self.forecast.preview
         if self.phase is not JobPhase.DRAFTING or preview is None:
             return None
@@ -440,7 +440,7 @@ class Job(QObject, Generic[D]):
 
     @final
     def harm(self) -> Harm | None:
-        """Return what its answer is rated by. None: the draft can't be sent, or its harm isn't known."""
+        """Return what the job's answer is rated by. None: the draft can't be sent, or its harm isn't known."""
         if self.phase is not JobPhase.DRAFTING:
             return self.harm_since_sent()
         draft = self.draft

@@ -25,7 +25,7 @@ class JobPart:
     vm: VmId | None
     """The VM of its task. Until there is one, the VM that the request names."""
     vm_name: str
-    """It stays when the VM is deleted."""
+    """The VM's name, which stays when the VM is deleted."""
     phase: JobPhase = JobPhase.SENT
     task: Task | None = None
     """Running, or ended with its result. A request that takes no time has none."""
@@ -36,21 +36,21 @@ class JobPart:
     own_share: float | None = None
     """The progress of work that has no task."""
     refusal: str = ""
-    """Why it has ended without being carried out."""
+    """Why the part has ended without being carried out."""
 
     @property
     def work(self) -> Task | Operation | None:
-        """Its operation or its task, whichever it has."""
+        """The part's operation or its task, whichever it has."""
         return self.operation or self.task
 
     @property
     def was_refused(self) -> bool:
-        """Whether it wasn't carried out although it was still wanted."""
+        """Whether the part wasn't carried out although it was still wanted."""
         return bool(self.refusal) and self.phase is not JobPhase.CANCELED
 
     @property
     def done_share(self) -> float:
-        """How much of its data has been written, 0..1. It's only 1 when the part is done."""
+        """How much of the part's data has been written, 0..1. It's only 1 when the part is done."""
         if self.phase is JobPhase.DONE:
             return 1.0
         if self.progress is None:
@@ -92,7 +92,7 @@ class JobParts(tuple[JobPart, ...]):
 
     @property
     def works(self) -> list[Task | Operation]:
-        """The same with operations."""
+        """The operation or task of each part that has one, running or ended."""
         return [part.work for part in self if part.work is not None]
 
     @property
@@ -102,7 +102,7 @@ class JobParts(tuple[JobPart, ...]):
 
     @property
     def done_share(self) -> float:
-        """How far they are on average, 0..1."""
+        """How far the parts are on average, 0..1."""
         return sum(part.done_share for part in self) / max(1, len(self))
 
     def count_in(self, phase: JobPhase) -> int:

@@ -18,7 +18,7 @@ class JobPhase(enum.Enum):
     RUNNING = enum.auto()
     DONE = enum.auto()
     FAILED = enum.auto()
-    """It was refused, or has failed midway."""
+    """The job was refused, or has failed midway."""
     CANCELED = enum.auto()
     UNKNOWN = enum.auto()
     """Nothing tells how it has ended: a real cluster doesn't answer, or the simulation has stopped."""

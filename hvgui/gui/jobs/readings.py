@@ -22,7 +22,7 @@ class JobReadings:
     def __init__(self, times: JobTimes) -> None:
         self._times = times
         self.bytes_left = NotedLine()
-        """What its tasks still had to write."""
+        """What the job's tasks still had to write."""
         self.storage_traffic = NotedLine()
         """The bytes per second that they took of the storage."""
         self.unassigned_traffic: dict[int, Mapping[VmId, float]] = {}

@@ -123,7 +123,7 @@ class RealBackend(Backend):
             part.phase = _phase_of_step(step, part)
 
     def _steps(self, step_ids: Sequence[str]) -> list[CarriedStep]:
-        """They are recorded in the order of their requests."""
+        """Return the steps with these IDs. They are recorded in the order of their requests."""
         return [step for step in self._bridge.steps if step.sent.id in step_ids]
 
     def _last_of_sequence(self) -> CarriedStep | None:

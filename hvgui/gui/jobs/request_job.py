@@ -116,7 +116,7 @@ class RequestJob(Job[Draft]):
         return None, NO_CHANGE
 
     def activity(self) -> str:
-        """Return what it's doing, for when no single task tells that."""
+        """Return what the job is doing, for when no single task tells that."""
         done_count = sum(part.phase.is_over for part in self.parts)
         if len(self.parts) == 1:
             return tr("In progress...")

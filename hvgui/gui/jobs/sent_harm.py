@@ -153,7 +153,10 @@ class SentHarm(QObject):
         self._job.update()
 
     def _is_other_part(self, entry: VmHarm) -> bool:
-        """Return whether it's the move of another VM. The forecast of one part of a drain has all its moves."""
+        """Return whether an entry is about the move of another VM.
+
+        The forecast of one part of a drain has all its moves.
+        """
         vms = self._job.vms
         return entry.is_part_of_job and bool(vms) and entry.vm not in vms
 

@@ -16,7 +16,7 @@ class JobTimes:
     def __init__(self, bridge: Bridge) -> None:
         self._bridge = bridge
         self.began_ns: int | None = None
-        """When it was sent. None for a draft."""
+        """When the job was sent. None for a draft."""
         self.ended_ns: int | None = None
         """None unless it's over."""
 
@@ -32,14 +32,14 @@ class JobTimes:
 
     @property
     def began_seconds(self) -> float | None:
-        """When it was sent. None for a draft."""
+        """When the job was sent. None for a draft."""
         if self.began_ns is None:
             return None
         return in_seconds(self.began_ns)
 
     @property
     def start_seconds(self) -> float:
-        """When it was sent. A draft would start now."""
+        """When the job was sent. A draft would start now."""
         if self.began_seconds is None:
             return self.now_seconds
         return self.began_seconds

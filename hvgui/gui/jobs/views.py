@@ -42,22 +42,22 @@ class GraphView:
     """One button above a job's graph. Its curves are only worked out while it's shown."""
 
     name: str
-    """It stays the same when the title changes, such as with another volume."""
+    """The view's identifier. It stays the same when the title changes, such as with another volume."""
     title: str
     quantity: Quantity
     curves: Callable[[], Sequence[Curve]]
     metrics: tuple[Metric, ...] = ()
     span: Callable[[], Span] | None = None
-    """Its own time axis. Most views have the last two minutes and the forecast."""
+    """The view's own time axis. Most views have the last two minutes and the forecast."""
     note: str = ""
     """What is assumed or not known."""
     is_measured: bool = True
     """False if its solid line is worked out from a few points, between which no poll is missing."""
     limits: Sequence[LimitLine] = ()
     is_assumed: bool = False
-    """Whether its lines rest on a stand-in."""
+    """Whether the view's lines rest on a stand-in."""
     short_title: str = ""
-    """For its button, if the row has no room for all titles."""
+    """The text of the view's button, if the row has no room for all titles."""
     heading: str = ""
     """What stands above its graph, if the title on its button doesn't say enough."""
     bands: Sequence[ShadedBand] = ()

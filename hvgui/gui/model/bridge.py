@@ -42,7 +42,10 @@ if TYPE_CHECKING:
 TICK_MS = 33
 """Interval for reading the outbox: thirty times a second."""
 UNSEEN_TICK_MS = 1_000
-"""The same while nobody sees the window. A frame can hold all samples of this time, so the graphs lose none."""
+"""Interval for reading the outbox while nobody sees the window.
+
+A frame can hold all samples of this time, so the graphs lose none.
+"""
 
 _T = TypeVar("_T")
 _MAX_EXAMINED = 1_000

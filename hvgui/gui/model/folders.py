@@ -294,7 +294,7 @@ class SearchFilter(msgspec.Struct, frozen=True):
 
     @property
     def is_live(self) -> bool:
-        """Whether its results change with the measurements."""
+        """Whether the filter's results change with the measurements."""
         return any(field in VM_FACTS and VM_FACTS[field].is_live for field, _ in self.terms)
 
     def fits_each(self, view: ClusterView, vms: list[VmId]) -> list[bool]:

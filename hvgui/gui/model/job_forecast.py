@@ -24,9 +24,9 @@ class SentForecast(enum.Enum):
     """What becomes of the forecast of a draft while its job runs."""
 
     KEEP = enum.auto()
-    """It stays as it was when the job was sent, so that the result can be compared with it."""
+    """The forecast stays as it was when the job was sent, so that the result can be compared with it."""
     RENEW = enum.auto()
-    """It follows whatever happens meanwhile, such as a link that slows down."""
+    """The forecast follows whatever happens meanwhile, such as a link that slows down."""
 
 
 class JobForecast(QObject):
@@ -69,7 +69,7 @@ class JobForecast(QObject):
 
     @property
     def start_seconds(self) -> float:
-        """When its lines begin: now, or when the requests were sent."""
+        """When the forecast's lines begin: now, or when the requests were sent."""
         if self._held_seconds is None:
             return in_seconds(self._bridge.time_ns)
         return self._held_seconds

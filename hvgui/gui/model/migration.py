@@ -206,7 +206,7 @@ class ProgressStep(msgspec.Struct, frozen=True):
 
     title: str
     weight: float
-    """Its share of the progress bar."""
+    """The step's share of the progress bar."""
     done: float
     """0..1."""
     is_present: bool = False

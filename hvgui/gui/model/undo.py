@@ -102,7 +102,7 @@ class UndoController(QObject):
 
     @property
     def fraction(self) -> float | None:
-        """Its progress, 0..1, or None if unknown."""
+        """The progress of the move on the timeline, 0..1, or None if unknown."""
         return self.bridge.session.journey_fraction if self._busy else None
 
     # Commands

@@ -26,7 +26,7 @@ class VmCounts:
         self._counts: Counter[str] = Counter()
         self._outdated = set(cluster.vms)
         self._critical: set[VmId] = set()
-        """Their text also depends on the power of their node."""
+        """The VMs in a critical state, whose text also depends on the power of their node."""
         self._gaps = cluster.gaps
 
     def follow(self, refresh: Refresh) -> None:

@@ -191,7 +191,7 @@ class VmFact(NamedTuple):
     unit: float | None = None
     """The amount that a bare 1 stands for in the filter. None: the fact is a text."""
     is_live: bool = False
-    """Whether it changes with every measurement."""
+    """Whether the fact changes with every measurement."""
 
 
 VM_FACTS = {
@@ -204,4 +204,4 @@ VM_FACTS = {
     "iops": VmFact("IOPS", _iops, 1, is_live=True),
     "latency": VmFact("Disk latency", _latency, 0.001, is_live=True),
 }
-"""By their names in the filter."""
+"""The facts of a VM, by their names in the filter."""

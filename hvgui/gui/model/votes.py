@@ -49,23 +49,23 @@ class Ballot:
 
     name: str
     state: str
-    """Its state as text."""
+    """The voter's state as text."""
     votes: bool
-    """Whether it currently has a vote."""
+    """Whether the voter currently has a vote."""
     counts: bool
-    """Whether its vote counts for the surviving side."""
+    """Whether the voter's vote counts for the surviving side."""
     vote_text: str
     icon: Drawing
     rating: Rating | None
-    """That of its object. A witness is also bad if the cluster can't use it."""
+    """The rating of the node or the witness. A witness is also bad if the cluster can't use it."""
     ref: Ref | None = None
     """The object that it represents, or None for a share."""
     short_state: str = ""
-    """Its state for a narrow box, if that differs."""
+    """The voter's state for a narrow box, if that differs."""
     is_known: bool = True
     """False: the import had to assume it, or the cluster doesn't answer."""
     awaits_takeover: bool = False
-    """Whether it's a witness disk whose vote is counted although the nodes have yet to bring it online."""
+    """Whether the voter is a witness disk whose vote is counted although the nodes have yet to bring it online."""
 
     @property
     def text(self) -> str:

@@ -38,7 +38,7 @@ _AROUND_CANCEL = 12
 
 
 class LaneChart(PaintedGraph):
-    """Its items are the numbers of the lanes, which stand for their moves. A click or Enter opens one."""
+    """A chart with a lane for each move. Its items are the lanes' numbers, and a click or Enter opens a move."""
 
     cancel_wanted = Signal(object)
     """Emitted with the VM whose Cancel was clicked, or on whose lane Delete was pressed."""
@@ -310,7 +310,7 @@ class LaneChart(PaintedGraph):
             super().mouseReleaseEvent(event)
 
     def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
-        """Its first click has done the work."""
+        """Ignore a double click, because its first click has done the work."""
         event.accept()
 
     def focusInEvent(self, event: QFocusEvent) -> None:

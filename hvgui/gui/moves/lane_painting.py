@@ -45,7 +45,7 @@ class LaneLabels(NamedTuple):
     rating: Rating
     target: str
     ending: str
-    """Its blackout or its state, or else Cancel."""
+    """The migration's blackout or its state, or else Cancel."""
     why_not_cancel: str | None = None
     """None: it has no Cancel."""
 

@@ -18,7 +18,7 @@ class LaneStage(enum.Enum):
     COPY = "Copy"
     BLACKOUT = "Blackout"
     MOVING = "Moving"
-    """Its steps aren't known."""
+    """The migration's steps aren't known."""
     ABANDONED = "Not completed"
 
 

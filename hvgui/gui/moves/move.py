@@ -48,12 +48,12 @@ class MoveCourse(msgspec.Struct, frozen=True):
 
     @property
     def seconds(self) -> float:
-        """How long it takes, without the wait for its turn."""
+        """How long the migration takes, without the wait for its turn."""
         return in_seconds(self.end_ns - self.start_ns)
 
     @property
     def copy_start_ns(self) -> int | None:
-        """When its first pass begins, if that is known."""
+        """When the migration's first pass begins, if that is known."""
         task = self.task
         if task is None or task.result is None or not task.result.memory_passes:
             return None
@@ -79,7 +79,7 @@ class MoveCourse(msgspec.Struct, frozen=True):
         return replace(self, is_noticed=harm is not None, may_keep_connections=may_keep_connections)
 
     def delayed(self, delay_ns: int) -> MoveCourse:
-        """Return the same course, later."""
+        """Return a copy of the course that begins and ends later."""
         return replace(self, start_ns=self.start_ns + delay_ns, end_ns=self.end_ns + delay_ns)
 
 
@@ -96,40 +96,40 @@ class VmMove(msgspec.Struct, eq=False):
     status: Remark | None = None
     """A few words in place of the course, for a VM that stays or is still being checked."""
     note: str = ""
-    """Why it stays, or what else is to know."""
+    """Why the VM stays, or what else is to know."""
     risk: str = ""
-    """Why it may fail on the real cluster, although it succeeds in the forecast."""
+    """Why the move may fail on the real cluster, although it succeeds in the forecast."""
 
     @property
     def state(self) -> object:
-        """What its texts depend on, except for the clock and its progress."""
+        """What the move's texts depend on, except for the clock and its progress."""
         return self.vm, self.target, self.task, self.expected, self.status
 
     @property
     def is_running(self) -> bool:
-        """Whether it is moving right now."""
+        """Whether the VM is moving right now."""
         return self.task is not None and self.task.state is TaskState.RUNNING
 
     @property
     def has_ended(self) -> bool:
-        """Whether its migration is over, in whatever way."""
+        """Whether the VM's migration is over, in whatever way."""
         return self.task is not None and self.task.state.has_ended
 
     @property
     def has_arrived(self) -> bool:
-        """Whether its migration has succeeded."""
+        """Whether the VM's migration has succeeded."""
         return self.task is not None and self.task.state is TaskState.SUCCEEDED
 
     @property
     def is_ahead(self) -> bool:
-        """Whether it is still going to arrive, as far as is known."""
+        """Whether the VM is still going to arrive, as far as is known."""
         if self.has_ended or self.status is not None:
             return False
         return self.expected is None or not self.expected.failure
 
     @property
     def course(self) -> MoveCourse | None:
-        """How it has gone, or else how it's expected to go."""
+        """How the move has gone, or else how it's expected to go."""
         if self.task is not None and self.has_ended:
             return MoveCourse.of_task(self.task)
         if self.status is not None:

@@ -59,7 +59,7 @@ class MoveRow(NamedTuple):
 
     @property
     def text(self) -> str:
-        """All of it, for the tooltip and for screen readers."""
+        """The row's whole text, for the tooltip and for screen readers."""
         parts = (self.name, self.status, self.route, self.figures, self.note)
         return "\n".join(dict.fromkeys(filter(None, parts)))
 

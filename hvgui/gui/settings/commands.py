@@ -38,7 +38,7 @@ class ListedPage(CommandPage, frozen=True, kw_only=True):
     """The heading that begins above it."""
     is_for_several: bool = True
     is_only_for_labs: bool = False
-    """Whether it only has values of the simulation, or values that hvgui doesn't read from a real cluster."""
+    """Whether the page only has values of the simulation, or values that hvgui doesn't read from a real cluster."""
 
 
 def _has_devices(release: Profile) -> bool:

@@ -55,7 +55,7 @@ class SettingsPage(FormPage, Generic[R]):
     facts: ClassVar[tuple[Fact | str, ...]] = ()
     """What else it shows that may not have been read of a real cluster."""
     has_forecast: ClassVar[bool] = False
-    """Whether its changes take time, so that the answer forecasts them."""
+    """Whether the page's changes take time, so that the answer forecasts them."""
 
     def __init__(self, subject: Subject) -> None:
         self.subject = subject

@@ -68,7 +68,7 @@ class Setting(Generic[T]):
         self.is_unread: Callable[[], bool] = bool
         """Returns whether the records only have an assumed value."""
         self.key = ""
-        """Its key in `ENTERABLE`, if it has one."""
+        """The setting's key in `ENTERABLE`, if it has one."""
         self._is_assumed: Callable[[], bool] = bool
         self.label: QWidget | None = None
         self.note = WrappedLabel(tone=Ink.MUTED, name=f"{field.control.objectName()} note")

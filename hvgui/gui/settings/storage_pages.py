@@ -180,7 +180,7 @@ class LunPage(SettingsPage[Lun]):
         return ""
 
     def _nodes_seeing(self, lun: Lun) -> tuple[NodeId, ...]:
-        """Return them in the order of the list."""
+        """Return the nodes that see a LUN, in the order of the list."""
         nodes = sorted(self.cluster.nodes.values(), key=lambda node: name_key(node.name))
         return tuple(node.id for node in nodes if lun.paths is None or node.id in lun.paths)
 
@@ -208,7 +208,7 @@ class SanPage(SettingsPage[San]):
 
     @classmethod
     def is_wholly_unread(cls, cluster: Cluster, record: object) -> bool:
-        """Its summary is what was entered, or says itself that it isn't known."""
+        """The page's summary is what was entered, or says itself that it isn't known."""
         return False
 
     def build(self) -> None:

@@ -27,7 +27,7 @@ class Subject:
         self.shut_down: set[VmId] = set()
         """VMs that were shut down from this window, to change settings that are fixed while they run."""
         self.shut_down_later: set[VmId] = set()
-        """The same for a followed cluster, where nothing is shut down until the changes are confirmed."""
+        """VMs of a followed cluster that will be shut down once the changes are confirmed."""
         self._records: tuple[Any, ...] = ()
         self._gaps: tuple[FactGap, ...] = ()
         self._read_at: object = None

@@ -99,7 +99,7 @@ class CompareWindow(FormDialog):
 
     @property
     def opening_size(self) -> QSize:
-        """The same for all comparisons."""
+        """Return the window's first size, which is the same for all comparisons."""
         return _SIZE
 
     def compare(

@@ -61,12 +61,12 @@ class WhatToOpen:
 
     @property
     def is_followed(self) -> bool:
-        """Whether it means connecting to a real or the practice cluster."""
+        """Whether the choice is to connect to a real or the practice cluster."""
         return bool(self.cluster) or self.is_practice
 
     @property
     def title(self) -> str:
-        """Its name for messages."""
+        """The name of what is opened, for messages."""
         if self.is_followed:
             return self._followed_title
         if self.plan is not None:
@@ -89,7 +89,7 @@ class WhatToOpen:
 
     @property
     def has_tour(self) -> bool:
-        """Whether it is an edition of the sample with the tour."""
+        """Whether an edition of the sample with the tour is opened."""
         from hvgui.exchange.building.sample_editions import released_name  # noqa: PLC0415  not before the first paint
 
         return released_name(self.sample) == TOUR_SAMPLE

@@ -371,7 +371,7 @@ class SampleCard(StartCard):
         self._to_try = to_try
         self.nodes: tuple[NodeCard, ...] = ()
         self.facts = ("", "")
-        """Its release and its size."""
+        """The sample's release and size."""
         self._picture: tuple[object, QPixmap] | None = None
 
     def load(self) -> None:

@@ -47,7 +47,7 @@ class Suggestion(NamedTuple):
     done_by: tuple[type[Request], ...] = ()
     without_subject: str = "No clustered virtual machine is running. Start one first."
     is_done_by_opening: bool = False
-    """Whether its dialog shows all there is to see without a change."""
+    """Whether the command's dialog shows all there is to see without a change."""
 
 
 def _running_vm(cluster: Cluster, is_preferred: Callable[[VirtualMachine], bool]) -> Ref | None:

@@ -66,7 +66,7 @@ class DriveSlot:
     """The share of its size that is out of date. None: nothing is."""
     description: str
     is_weak: bool = False
-    """It works, but has a warning."""
+    """The drive works, but has a warning."""
     is_new: bool = False
     """A job has added it."""
     is_planned: bool = False

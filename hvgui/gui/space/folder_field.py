@@ -15,7 +15,10 @@ from hvgui.requests.checks.folder_checks import BAD_FOLDER
 
 
 class FolderField(Field[str]):
-    """It shows the default while it's empty, and is hidden and has no value while the files go to shared storage."""
+    """A field for a folder, which shows the default while it's empty.
+
+    It's hidden and has no value while the files go to shared storage.
+    """
 
     def __init__(
         self,

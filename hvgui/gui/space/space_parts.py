@@ -54,11 +54,11 @@ class SpacePart:
     note: str = ""
     vm: VmId | None = None
     is_minimum: bool = False
-    """Whether it has files whose size wasn't read."""
+    """Whether the part has files whose size wasn't read."""
 
     @property
     def size_text(self) -> str:
-        """Its size, as far as it is known."""
+        """The part's size, as far as it is known."""
         if not self.is_minimum:
             return format_bytes(self.size_bytes)
         if not self.size_bytes:
@@ -67,7 +67,7 @@ class SpacePart:
 
     @property
     def tooltip(self) -> str:
-        """Its label, its size and what else is worth knowing."""
+        """The part's label, its size and what else is worth knowing."""
         return f"{self.label}: {self.size_text}. {self.note}".rstrip()
 
 
@@ -112,7 +112,7 @@ class SpacePicture:
     excess_bytes: int = 0
     """By how much the calculated memory files make the parts larger than the used space."""
     left_out_bytes: int = 0
-    """The same, if that would be more than the whole place. The parts don't have them then."""
+    """The excess of the calculated memory files, if it would overfill the place. The parts don't have them then."""
 
 
 def space_picture(

@@ -39,7 +39,7 @@ class StoredVm(NamedTuple):
     move: tuple[NodeId, NodeId] | None = None
     """The source and the target of its move, if that is the one that is shown."""
     is_undisturbed: bool = False
-    """Whether its disks were seen to work at full speed throughout the move of another VM."""
+    """Whether the VM's disks were seen to work at full speed throughout the move of another VM."""
 
 
 class StoredVms(NamedTuple):

@@ -16,7 +16,7 @@ class WidthClaim(NamedTuple):
     wanted: int
     """With this, there is also room for longer texts to come, and for a gauge of the usual size."""
     weight: int
-    """Its part of the room that is left over."""
+    """The column's part of the room that is left over."""
 
 
 def shared_widths(claims: Sequence[WidthClaim], room: int) -> list[int]:

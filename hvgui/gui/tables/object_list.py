@@ -53,7 +53,7 @@ class ObjectList(TableView):
         self._card = _Card(self)
         self._card.lower()
         self._claims: dict[int, WidthClaim] = {}
-        """Those of the columns that were measured for the present rows and font."""
+        """The width claims of the columns that were measured for the present rows and font."""
         self._has_measured_rows = False
         self._has_measured_loads = model.world.sample is not None
         self._is_fitting = False

@@ -29,7 +29,7 @@ class RecordTable(TableModel):
         self._scope: Scope = lambda _: ()
         self._shown = False
         self._has_stale_rows = False
-        """Whether it has the rows of another object."""
+        """Whether the table has the rows of another object."""
         self._refreshes = 0
         live = [number for number, column in enumerate(self.columns) if column.live]
         self._live = (live[0], live[-1]) if live else None

@@ -279,7 +279,7 @@ class Column(msgspec.Struct, frozen=True):
     """One column. Its functions get the table's `world` (usually the `ClusterView`) and the row's record."""
 
     id: str
-    """Its name in the settings."""
+    """The column's name in the settings."""
     title: str
     value: Callable[[Any, Any], Any]
     """Returns the value, or None for an empty cell, which sorts before all others."""
@@ -290,11 +290,11 @@ class Column(msgspec.Struct, frozen=True):
     order: Callable[[Any], Any] | None = None
     """Returns the sort key for the value. None uses the value itself."""
     numeric: bool = False
-    """Whether it is a number, which is right-aligned and ignored by the filter."""
+    """Whether the column holds numbers, which are right-aligned and ignored by the filter."""
     live: bool = False
-    """Whether it changes with every measurement."""
+    """Whether the column changes with every measurement."""
     shown: bool = True
-    """Whether it is visible at first."""
+    """Whether the column is visible at first."""
     icon: Callable[[Any, Any], Drawing | None] | None = None
     tint: Callable[[Any, Any], Tone | None] | None = None
     """Returns the text color as a name in the scheme, or an empty string for the normal one."""
@@ -307,7 +307,7 @@ class Column(msgspec.Struct, frozen=True):
     is_name: bool = False
     """Whether the text is shortened in the middle, because names often differ at their ends."""
     takes_rest: bool = False
-    """Whether it takes the remaining width."""
+    """Whether the column takes the remaining width."""
     min_width: int = 0
     """The width in characters to which it shrinks if the column that takes the rest lacks room. 0: it doesn't."""
     explanation: str = ""

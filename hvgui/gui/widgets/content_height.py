@@ -13,7 +13,10 @@ from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.theme import text_scale
 
 MIN_HEIGHT = 360
-"""It leaves room for a few remarks below a short picture, so that the buttons stay in place while the user types."""
+"""A dialog's minimum height.
+
+It leaves room for a few remarks below a short picture, so that the buttons stay in place while the user types.
+"""
 _MAX_ROUNDS = 6
 _LAYOUT_PASSES = 4
 """A change, such as text that wraps anew, rises by one parent in each pass."""

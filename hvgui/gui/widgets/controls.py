@@ -299,7 +299,7 @@ class Explanation(WrappedLabel):
     """An explanation in a form: constant, or computed again after every change."""
 
     def __init__(self, source: str | Callable[[], TextWithTone], *, name: str = "", role: str | None = None) -> None:
-        """It's muted unless it's given a role. The empty role is plain text."""
+        """The text is muted unless it's given a role. The empty role is plain text."""
         self._usual_tone = Ink.MUTED if role is None else None
         text = source if isinstance(source, str) else ""
         super().__init__(text, role=role or "", tone=self._usual_tone, name=name)
@@ -323,7 +323,7 @@ class ElidedLabel(Label):
     """A line of text that is shortened to fit, so that it never widens its window."""
 
     def __init__(self, parent: QWidget | None = None, *, role: str | None = None, name: str = "") -> None:
-        """It's muted unless it's given a role. The empty role is plain text."""
+        """The text is muted unless it's given a role. The empty role is plain text."""
         super().__init__(parent=parent, role=role or "", tone=Ink.MUTED if role is None else None, name=name)
         self._full_text = ""
         self.setTextFormat(Qt.TextFormat.PlainText)

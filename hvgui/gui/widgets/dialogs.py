@@ -33,9 +33,9 @@ class SecondaryWindow(KeepsFocus, QDialog):
     is_final = False
     """Whether the action can't be undone. If so, the dialog opens with the focus on Cancel."""
     is_about_cluster = True
-    """Whether it gets the band of a followed cluster."""
+    """Whether the window gets the band of a followed cluster."""
     remembers_size = False
-    """Whether it opens as large as it was closed. It then doesn't grow for that band, which would add up."""
+    """Whether the window opens as large as it was closed. It then doesn't grow for that band, which would add up."""
 
     def __init__(self, parent: QWidget | None, name: str, *, can_maximize: bool = False) -> None:
         super().__init__(parent)

@@ -35,7 +35,7 @@ class AnswerPage(FormPage):
         self.cancel_text = tr("Close")
         self.answer = AnswerView(None, "verdict", picture)
         self.own_buttons: list[QWidget] = []
-        """They stand at the left of the bottom row."""
+        """The page's own buttons, which stand at the left of the bottom row."""
         # A list takes the remaining height. Otherwise the rows stay together at the top.
         if self.form.expandingDirections() & Qt.Orientation.Vertical:
             self.column.setStretchFactor(self.form, 1)

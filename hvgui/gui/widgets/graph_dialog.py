@@ -60,7 +60,10 @@ class GraphDialog(SecondaryWindow):
 
     min_opening_width = 0
     fits_contents = False
-    """Whether it's only as tall as its form and its picture need. `opening_size` is then the most that it takes."""
+    """Whether the dialog is only as tall as its form and its picture need.
+
+    `opening_size` is then the most that it takes.
+    """
 
     def __init__(
         self,
@@ -78,7 +81,7 @@ class GraphDialog(SecondaryWindow):
         self._form_width = form_width
         self.content_height: ContentHeight | None = None
         self._is_filled_in = False
-        """Whether it was drawn in one of the last turns, so that the turn that shows it needn't."""
+        """Whether the dialog was drawn in one of the last turns, so that the turn that shows it needn't."""
         self._redraw_timer = DeferredCall("redraw graph dialog", self, self._redraw_if_seen, _REDRAW_MS)
         self.form_area = scrolled(None, self)
         """Scrolls only when opened sections need more room."""

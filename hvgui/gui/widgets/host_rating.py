@@ -87,7 +87,7 @@ class TargetRow:
     why: str = ""
     """The explanation of the rating as a tooltip."""
     spoken: str = ""
-    """The same explanation with one sentence per line."""
+    """The explanation of the rating with one sentence per line."""
     is_rated: bool = True
     """False if its stars rest on something that wasn't read, so that they aren't shown."""
 

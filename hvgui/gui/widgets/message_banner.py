@@ -56,7 +56,7 @@ class _AnswerLabel(Label):
             self.draw_text(_unbroken(text))
 
     def draw_text(self, text: str) -> None:
-        """Draw its share of the words, which the headline and the quiet line divide between them."""
+        """Draw the label's share of the words, which the headline and the quiet line divide between them."""
         super().setText(text)
 
     def text(self) -> str:

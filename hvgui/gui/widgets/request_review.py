@@ -277,7 +277,7 @@ class RequestReview(QObject):
         self._buttons.offer(self.verb, is_enabled=bool(self.ready), why_not=self.refusal, is_harmful=is_harmful)
 
     def restarted_vms(self) -> list[VmId]:
-        """Return those of `shut_down_later` that have to be off for a request."""
+        """Return the VMs of `shut_down_later` that have to be off for a request."""
         if not self.shut_down_later:
             return []
         cluster = self._context.cluster

@@ -49,7 +49,7 @@ class RequestOutcome(msgspec.Struct, frozen=True, rename={"source": "from"}):
     node: str | None
     """The node that a request refers to, or else the volume, LUN, SAN, site, affinity rule or set."""
     result: str
-    """How it ended: `succeeded`, `failed`, `cancelled`, `refused` or `unfinished`."""
+    """How the request ended: `succeeded`, `failed`, `cancelled`, `refused` or `unfinished`."""
     message: str
     warnings: tuple[str, ...]
     """The warnings with which it was accepted."""
@@ -241,7 +241,7 @@ class VmLocation(msgspec.Struct, frozen=True):
     node: str
     state: str
     reason: str = ""
-    """Why it couldn't leave its node. Empty if it left or didn't have to."""
+    """Why the VM couldn't leave its node. Empty if it left or didn't have to."""
 
 
 def affected_vms(cluster: Cluster, request: Request) -> tuple[VmId, ...]:

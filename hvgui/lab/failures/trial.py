@@ -68,7 +68,7 @@ def incidents_in(world: World, recorder: Recorder) -> tuple[IncidentAccount, ...
 
 
 def outages_in(world: World, recorder: Recorder) -> list[IncidentAccount]:
-    """Return those of the incidents that are outages."""
+    """Return the incidents of a run that are outages."""
     return [incident for incident in incidents_in(world, recorder) if incident.kind is IncidentKind.OUTAGE]
 
 

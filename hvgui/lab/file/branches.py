@@ -35,7 +35,7 @@ class BranchSegment(msgspec.Struct, frozen=True):
 
     branch: int
     behind_command: int
-    """It starts after this command of its parents."""
+    """The segment starts after this command of its parents."""
     start_ns: int
     last_command: int
     until_ns: int

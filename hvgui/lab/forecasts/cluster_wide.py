@@ -41,7 +41,7 @@ class ClusterForecast(msgspec.Struct, frozen=True):
     """The result of a request that affects the whole cluster."""
 
     result: str
-    """The same values as in a forecast: `succeeded`, `failed` or `unfinished`."""
+    """How the request ends, as in a forecast: `succeeded`, `failed` or `unfinished`."""
     message: str
     seconds: float
     stay_offline: int = 0
@@ -91,7 +91,7 @@ def _patching_forecast(world: World, seconds: float, moved: int, time_range: Tim
 
 
 def _shutdown_forecast(world: World, seconds: float, ended: Sequence[Task]) -> ClusterForecast:
-    """Return how long it takes until the power can be turned off, and what becomes of the VMs."""
+    """Return the time until the power can be turned off, and what becomes of the VMs."""
     newest_first = reversed(world.cluster.operations.ended)
     operation = next(candidate for candidate in newest_first if candidate.request.startswith("shut-down"))
     if operation.state is not TaskState.SUCCEEDED:

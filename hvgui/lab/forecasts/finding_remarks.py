@@ -69,7 +69,7 @@ def risks_beyond_lab(harm: Harm) -> list[Remark]:
 
 
 def risks_of_rehearsed_moves(cluster: Cluster, tasks: Iterable[Task]) -> list[Remark]:
-    """Return the same for simulated migrations whose forecast wasn't kept."""
+    """Return what a success in the lab doesn't settle, for simulated migrations whose forecast wasn't kept."""
     if not is_imported(cluster):
         return []
     moves = [task for task in tasks if task.kind.is_migration and task.state is TaskState.SUCCEEDED]

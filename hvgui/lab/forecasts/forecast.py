@@ -69,7 +69,7 @@ MAX_SECONDS = 2.0
 A busy machine takes longer but gets the same result.
 """
 MAX_SECONDS_FOLLOWED = 8.0
-"""The same limit for requests that affect the whole cluster."""
+"""Processor time after which the forecast of a cluster-wide request returns its partial result."""
 AFTERMATH_SECONDS = 60.0
 """How long a request that starts no task is followed, to see its effect on tasks in progress."""
 

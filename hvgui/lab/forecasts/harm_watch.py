@@ -33,11 +33,11 @@ _RESTARTING_TASKS = (TaskKind.FAILOVER, TaskKind.MEMORY_RESTART, TaskKind.START)
 _TASKS_WITH_A_STOP = (TaskKind.QUICK_MIGRATION, TaskKind.MOVE, TaskKind.MEMORY_RESTART)
 _FAILED_STARTS = ("not-started", "start-failed")
 _WHOLE_CLUSTER = -1
-"""Its key in `World.shutdowns`."""
+"""The key of the whole cluster in `World.shutdowns`."""
 
 
 class UnwatchedRecorder(Recorder):
-    """It lets the engine jump over quiet seconds, so that five minutes cost little even with thousands of VMs."""
+    """A recorder that lets the engine skip quiet seconds, so that five minutes cost little with thousands of VMs."""
 
     every_seconds = 0
     ignores_progress = True

@@ -42,7 +42,7 @@ class MigrationRoute(msgspec.Struct, frozen=True):
     """A live migration with the networks that it really uses, and its real conditions."""
 
     migration: LiveMigrate
-    """It names its network, because the cluster may prefer another one once the speeds differ."""
+    """The request. It names its network, because the cluster may prefer another one once the speeds differ."""
     source: NodeId
     networks: tuple[NetworkId, ...]
     real: MigrationConditions
@@ -81,7 +81,7 @@ class ExperimentForecast(msgspec.Struct, frozen=True, eq=False):
     task: Task | None
     """The migration at its end. None: it was refused, or didn't end in time."""
     harm: Harm
-    """What it does to the clients of its own VM."""
+    """What the migration does to the clients of its own VM."""
     time_range: TimeRange | None
     """The range that a real cluster's other guesses leave. A tried speed is a premise, and so no guess."""
 

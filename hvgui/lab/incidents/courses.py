@@ -53,10 +53,10 @@ class VmCourse(StateCourse):
     has_lost_memory: bool = False
     is_saved_by_cluster: bool = False
     is_stop_unknown: bool = False
-    """Whether it had stopped before the first event that is known."""
+    """Whether the VM had stopped before the first event that is known."""
     changed_ns: int = 0
     cached_account: VmOutage | None = None
-    """Its record in the account, until it changes. An outage can have thousands, and few change at a time."""
+    """The VM's record in the account, until it changes. An outage can have thousands, and few change at a time."""
 
     @property
     def down_ns(self) -> int:

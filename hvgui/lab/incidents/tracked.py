@@ -41,7 +41,7 @@ class _Observed(msgspec.Struct, eq=False, kw_only=True):
     vm_events: dict[str, SimilarEvents] = msgspec.field(default_factory=dict)
     noted_serial: int = 0
     cached_account: IncidentAccount | None = None
-    """Its account, until it changes."""
+    """The incident's account, until it changes."""
 
     def note(self, event: Event) -> None:
         """Keep an event that has changed the incident as evidence, once."""
@@ -150,7 +150,7 @@ class Maintenance(Incident):
     moves: dict[TaskId, Task] = msgspec.field(default_factory=dict)
     """All migrations that have succeeded meanwhile: those of its drains, of moving back, and of load balancing."""
     is_partial: bool = False
-    """Whether some of its migrations ended too long before the lab was opened or the moment was shown."""
+    """Whether some of the maintenance's migrations ended too long before the lab was opened or the moment was shown."""
     ending: WorkEnding | None = None
     last: Event | None = None
 

@@ -308,7 +308,7 @@ class _Judge:
         return [idea for idea in small if idea in failed]
 
     def _waits_less(self, idea: _Idea) -> bool:
-        """Return whether it's about repairs, and shorter waits for them explain at least half of its saving."""
+        """Return whether an idea is about repairs, and shorter waits for them explain at least half of its saving."""
         before = _seconds_of(self._night, NightStep.REPAIR)
         after = _seconds_of(self._tried[idea.choices].night, NightStep.REPAIR)
         return idea.levers <= _REPAIR_LEVERS and 2.0 * (before - after) >= self.saved(idea)

@@ -174,7 +174,10 @@ class NightWatch(Silent):
 
     @property
     def every_seconds(self) -> int:
-        """Return how often it has to see the world. After a VM has moved, the rules are checked within a minute."""
+        """Return how often the watch has to see the world.
+
+        After a VM has moved, the rules are checked within a minute.
+        """
         if self._is_thorough and (self._has_moved or self._has_restless_memory):
             return 60
         return 3600

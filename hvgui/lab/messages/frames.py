@@ -100,16 +100,16 @@ class CommandMark(msgspec.Struct, frozen=True, gc=False):
     """A request on the timeline."""
 
     number: int
-    """Its number in the journal, which increases along every line of history."""
+    """The request's number in the journal, which increases along every line of history."""
     branch: int
     """The branch whose journal contains it."""
     time_ns: int
     title: str
-    """What it does, with the names at the time of the request: `Live migrate SQL01 to NODE2`."""
+    """What the request does, with the names at the time of the request: `Live migrate SQL01 to NODE2`."""
     undone: bool = False
-    """Whether it is on the current line but after the present, so that redo restores it."""
+    """Whether the request is on the current line but after the present, so that redo restores it."""
     on_line: bool = True
-    """Whether it belongs to the current (or displayed) line, including the parents' part."""
+    """Whether the request belongs to the current (or displayed) line, including the parents' part."""
     do: str = ""
     """The name of its request (`live-migrate`, `crash-node` ...); empty where that can't be read."""
 
@@ -123,9 +123,9 @@ class BranchMark(msgspec.Struct, frozen=True):
     parted_ns: int
     """The time at which it forks from its parent, or the start of the lab if it has no parent."""
     last_ns: int
-    """Its last saved moment."""
+    """The branch's last saved moment."""
     commands: int
-    """Its own commands, including undone ones but not its parents'."""
+    """The branch's own commands, including undone ones but not its parents'."""
 
 
 class Timeline(msgspec.Struct, frozen=True):
@@ -174,7 +174,7 @@ class Difference(msgspec.Struct, frozen=True):
     what: str
     """Which property, in words: `owner node`, `state`, `memory` ..."""
     first: str
-    """Its value in the first branch, as text. Empty if the object doesn't exist there."""
+    """The value in the first branch, as text. Empty if the object doesn't exist there."""
     second: str
     sentence: str
     """The difference as a sentence: `VM SQL01, owner node: NODE1 in main, NODE2 in What if.`"""
@@ -197,7 +197,7 @@ class BranchComparison(msgspec.Struct, frozen=True):
     sentences: tuple[str, ...]
     """The comparison as text: where the branches fork, each difference, and the commands that only one has."""
     calculated_anew: tuple[str, ...] = ()
-    """Those of the sentences that say that a side differs from its stored history."""
+    """The sentences that say that a side differs from its stored history."""
     node_failures: tuple[StatedVerdict, ...] = ()
     """Whether a node can fail, for the first and the second branch."""
 
@@ -421,7 +421,7 @@ class Aftermath(msgspec.Struct, frozen=True):
     """The VMs that run on another node."""
     offline: tuple[VmId, ...] = ()
     made_room: tuple[VmId, ...] = ()
-    """Those of `offline` that were stopped for VMs of higher priority."""
+    """The VMs of `offline` that were stopped for VMs of higher priority."""
     nodes: dict[NodeId, NodeAfterward] = {}
     has_quorum: bool = True
 
@@ -472,7 +472,7 @@ class Forecast(msgspec.Struct, frozen=True):
     consequences: Assessment = Assessment()
     """What the request makes worse, what was assumed and what wasn't checked. `message` ends with its warning."""
     is_of_cluster: bool = False
-    """Whether it's about a drain, maintenance or a failure rather than individual VMs."""
+    """Whether the forecast is about a drain, maintenance or a failure rather than individual VMs."""
     brief: Brief | None = None
     """`message` as one sentence with findings. A refusal may have none."""
     aftermath: Aftermath | None = None

@@ -26,7 +26,7 @@ class MeasuredJob(msgspec.Struct, frozen=True):
     done_share: float | None = None
     """Hyper-V's percentage while it runs."""
     is_forecasting: bool = False
-    """Whether its forecast is still being calculated."""
+    """Whether the job's forecast is still being calculated."""
 
 
 class MeasuredDrain(msgspec.Struct, frozen=True):

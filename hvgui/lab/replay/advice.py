@@ -87,7 +87,7 @@ class HelpfulPrecaution(msgspec.Struct, frozen=True):
     precaution: Precaution
     effect: PrecautionEffect
     gain: str
-    """What it improves, as a phrase to follow the title and a colon."""
+    """What the precaution improves, as a phrase to follow the title and a colon."""
     price: str
 
 

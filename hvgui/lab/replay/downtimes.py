@@ -15,7 +15,7 @@ class Downtimes(msgspec.Struct, frozen=True):
     seconds: dict[str, float]
     """For the VMs that run again."""
     resumed: set[str]
-    """Those of them that didn't have to restart."""
+    """The VMs in `seconds` that didn't have to restart."""
     still_down: set[str]
     unknown: set[str]
 

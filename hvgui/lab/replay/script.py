@@ -45,7 +45,7 @@ class ReplayScript(msgspec.Struct, frozen=True, kw_only=True):
     assumed_cause: str = ""
     """What is assumed for a cause that isn't known, such as `a node failure`."""
     is_last_resort: bool = False
-    """Whether its cause is so rare that it's only tried if no script before it gives what happened."""
+    """Whether the script's cause is so rare that it's only tried if no script before it gives what happened."""
 
 
 class ReplaySource(Protocol):

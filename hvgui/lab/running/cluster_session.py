@@ -57,7 +57,7 @@ class ClusterSession(QuestionsOnCopies):
         self.on_news: Callable[[], object] = lambda: None
         """Called on the session's thread when there is something to `drain`. It must return at once."""
         self.on_skip_ended: Callable[[], object] = lambda: None
-        """The same when a skip has reached its moment, which the user is waiting for."""
+        """Called on the session's thread when a skip has reached its moment, which the user is waiting for."""
         self._outbox = Outbox()
         self._arrangement = ""
 

@@ -80,7 +80,7 @@ class Stages(FastForward):
     waiting: deque[tuple[Request, ...]]
     answer: Future[Receipt]
     receipt: Receipt = Receipt(True)
-    """That of the last stage whose requests were accepted."""
+    """The receipt of the last stage whose requests were accepted."""
     until_ns: int = 0
     """When the next stage begins at the latest. The first one begins at once."""
 

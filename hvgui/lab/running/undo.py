@@ -111,9 +111,9 @@ class _RestoredWorld(msgspec.Struct, frozen=True):
 
     world: World
     is_older: bool
-    """Whether it comes from a state that another version of hvgui saved."""
+    """Whether the moment comes from a state that another version of hvgui saved."""
     difference: str
-    """How it differs from the stored history, as a sentence. Empty: it doesn't."""
+    """How the moment differs from the stored history, as a sentence. Empty: it doesn't."""
 
 
 class UndoHistory:

@@ -135,14 +135,14 @@ def room_left(data: bytes, on_progress: ProgressCallback, *, like: VmId | None) 
 
 
 def side_by_side(data: bytes, on_progress: ProgressCallback, *, question: SideQuestion) -> SideBySide:
-    """Return the same work with and without a feature."""
+    """Return a comparison of one workload with and without a feature."""
     from hvgui.lab.forecasts.comparisons import side_by_side_from
 
     return side_by_side_from(data, on_progress, question)
 
 
 def releases(data: bytes, on_progress: ProgressCallback, *, question: MishapQuestion) -> tuple[ReleaseCourse, ...]:
-    """Return the same failure on each release."""
+    """Return the results of one failure on each release."""
     from hvgui.lab.forecasts.comparisons import releases_from
 
     return releases_from(data, on_progress, question)

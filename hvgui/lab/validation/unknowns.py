@@ -50,14 +50,14 @@ class UnknownFact(NamedTuple):
     objects: tuple[ValidatedObject, ...] = ()
     """Empty: it's unknown for the whole cluster."""
     is_doubt: bool = False
-    """Whether it should have been read: its query failed, or it's essential."""
+    """Whether the fact should have been read: its query failed, or it's essential."""
 
     def concerns(self, objects: Sequence[ValidatedObject]) -> bool:
-        """Return whether it's unknown for one of these objects. No objects stand for the whole cluster."""
+        """Return whether the fact is unknown for one of these objects. No objects stand for the whole cluster."""
         return not self.objects or not objects or any(thing in self.objects for thing in objects)
 
     def includes(self, other: UnknownFact) -> bool:
-        """Return whether it concerns all objects of another one."""
+        """Return whether the fact concerns all objects of another one."""
         return not self.objects or (bool(other.objects) and set(other.objects) <= set(self.objects))
 
     def as_finding(self, cluster: Cluster) -> ValidationFinding:

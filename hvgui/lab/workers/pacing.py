@@ -34,7 +34,7 @@ GLANCE_SECONDS = 0.001
 IDLE_SHARE = 0.3
 """The main thread counts as idle if it works for less than this share of a brief pause."""
 NEXT_GLANCE_SECONDS = 0.003
-"""If it has worked, the next check comes this much later."""
+"""If the main thread has worked, the next check comes this much later."""
 FORGIVEN_SECONDS = 0.25
 """If the simulation falls behind by more than this, it doesn't try to catch up."""
 MEASURED_SECONDS = 1.0

@@ -35,7 +35,7 @@ class ConnectionCheck(msgspec.Struct, frozen=True):
     """What is lost if the check fails. It completes the sentence "hvgui can't show ..."."""
     remedy: str = ""
     stops_following: bool = False
-    """Whether its failure keeps hvgui from following the cluster at all."""
+    """Whether the check's failure keeps hvgui from following the cluster at all."""
 
     @property
     def sentences(self) -> list[str]:

@@ -109,7 +109,10 @@ class Follower:
         self.last: Update | None = None
         self.drained_vms = DrainedVms()
         self.logged_faults: Sequence[ReportedFault] = ()
-        """Those of the account of the logs, which is built on another thread. They count from the next reading on."""
+        """The faults in the account of the logs, which is built on another thread.
+
+        They count from the next reading on.
+        """
         self.source_reads_new_vms = False
         """Whether the source reads the settings of each new VM by itself, so that none needs a full reading."""
         self._forecaster = forecaster

@@ -42,7 +42,7 @@ class FollowedJob:
 
     id: TaskId
     last: JobReading
-    """Its newest reading."""
+    """The job's newest reading."""
     vm_name: str
     memory_bytes: int
     seen_ms: int
@@ -58,7 +58,7 @@ class FollowedJob:
 
     @property
     def counters(self) -> list[tuple[int, CopyCounters]]:
-        """Return its counters, each with the milliseconds since the start."""
+        """Return the job's counters, each with the milliseconds since the start."""
         return [(point.elapsed_ms, point.counters) for point in self.points if point.counters is not None]
 
     def so_far(self) -> JobOutcome:
@@ -95,7 +95,7 @@ class FollowedJob:
         )
 
     def outcome(self) -> JobOutcome:
-        """Return how it has ended, for a recording."""
+        """Return how the job has ended, for a recording."""
         return replace(self.so_far(), points=tuple(_thinned(self.points, 1 + len(self.points) // _RECORDED_POINTS)))
 
 

@@ -103,7 +103,7 @@ class FollowedSession(ClusterSession):
         self._simulation = MomentSimulation()
         self._look_requests = NewestOnly()
         self._stage: _Unread | Present = _Unread()
-        """It changes once, to a `LiveCluster` or an `OpenedRecording`."""
+        """What the session shows. It changes once, to a `LiveCluster` or an `OpenedRecording`."""
         self.thread.post(self._begin)
 
     @property

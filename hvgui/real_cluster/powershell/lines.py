@@ -53,7 +53,7 @@ class ScriptQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
     """A line to the script."""
 
     ask: int
-    """Its number, which the answer repeats."""
+    """The question's number, which the answer repeats."""
     computer: str
     part: Part
     after: str = ""
@@ -62,7 +62,7 @@ class ScriptQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
     """Whether the computer is asked as a host without a cluster."""
 
     def line(self) -> bytes:
-        """Return it in ASCII, which is the same in every code page."""
+        """Return the question in ASCII, which is the same in every code page."""
         return json.dumps(msgspec.to_builtins(self)).encode() + b"\n"
 
 
@@ -207,7 +207,7 @@ class GuestAdapterRow(_WmiRow, frozen=True):
     """Msvm_GuestNetworkAdapterConfiguration."""
 
     id: str = field(name="InstanceID")
-    """It has the VM's ID between two backslashes."""
+    """The adapter's ID, which has the VM's ID between two backslashes."""
     addresses: str = field(default="", name="IPAddresses")
     """With spaces between them. The guest can report any text."""
 

@@ -19,7 +19,7 @@ from hvgui.real_cluster.powershell.lines import Rows
 
 _ADDRESS = re.compile(r"[\d.]+|.*:.*")
 _OLDEST_FUNCTIONAL_LEVEL = 9
-"""That of Windows Server 2016. An older cluster isn't followed."""
+"""The cluster functional level of Windows Server 2016. An older cluster isn't followed."""
 
 
 def name_of_cluster(entered: str, identity: Rows, nodes: Iterable[str]) -> str:

@@ -27,11 +27,14 @@ class StandaloneHost:
         """The host's own name. Empty: it's a cluster, or that isn't known yet."""
         self.domain = ""
         self.has_cluster_service = False
-        """Whether it has one that is disabled. It's then only a host if the collector finds no clustered VM."""
+        """Whether the computer has a disabled Cluster service.
+
+        It's then only a host if the collector finds no clustered VM.
+        """
         self.cluster_failure = QueryFailure()
-        """Why it hasn't answered for a cluster."""
+        """Why the computer hasn't answered for a cluster."""
         self.has_no_cluster = False
-        """Whether it's known to be no node, although its name may not be known."""
+        """Whether the computer is known to be no node, although its name may not be known."""
         self._entered_name = entered_name
         self._send = send
         self._is_decided = False

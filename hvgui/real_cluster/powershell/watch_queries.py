@@ -82,7 +82,7 @@ WATCH_QUERIES = {
     "Blackouts": WatchQuery(Part.LOG, "Hyper-V-VMMS-Admin", "Event log", "the blackouts of live migrations"),
     "Logs": WatchQuery(Part.EVENTS, EVENT_LOGS, "Events of incidents", "the causes of failures, or earlier incidents"),
 }
-"""Those of a cluster, by their names in the script."""
+"""The queries of a cluster, by their names in the script."""
 _ONLY_OF_HOSTS = {
     "Services": WatchQuery(Part.CLUSTER, "Win32_Service", "Services", "the host"),
     "Computers": WatchQuery(Part.CLUSTER, "Win32_ComputerSystem", "Name", "the host's name"),
@@ -104,7 +104,7 @@ HOST_QUERIES = _ONLY_OF_HOSTS | {
     for name, query in WATCH_QUERIES.items()
     if not query.needs_cluster
 }
-"""Those of a host without a cluster."""
+"""The queries of a host without a cluster."""
 ALL_QUERIES = WATCH_QUERIES | _ONLY_OF_HOSTS
 
 

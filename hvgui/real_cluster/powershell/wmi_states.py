@@ -58,7 +58,7 @@ class VmEvidence(NamedTuple):
     summary: SummaryRow | None
     owner_state: NodeState | None
     before: VmState | None
-    """Its last known state."""
+    """The VM's last known state."""
     has_lost_node: bool
     """Whether the node that it had in the reading before is down."""
     is_migrating: bool

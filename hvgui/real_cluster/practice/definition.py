@@ -25,7 +25,7 @@ from hvgui.exchange.building.workloads import KnownGuest, assumed_cold_zero_shar
 
 PRACTICE_NAME = "PRACTICE"
 PRACTICE_SEED = 2027
-"""It's always the same, so that the VMs keep their IDs when a recording is continued."""
+"""The practice cluster's seed. It's fixed, so that the VMs keep their IDs when a recording is continued."""
 _TRUE_SPEED_SHARE = 0.83
 """How fast migrations really are, as a share of the speed that a forecast assumes."""
 _TRUE_WRITE_SHARE = 0.6

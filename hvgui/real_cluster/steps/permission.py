@@ -24,7 +24,7 @@ class Permission(NamedTuple):
     """Limits it to some steps, such as those on the VMs of a test. None: it covers the whole cluster."""
 
     def why_not(self, proposal: StepProposal) -> str:
-        """Return why it doesn't permit all steps of a proposal, or an empty text."""
+        """Return why the permission doesn't cover all steps of a proposal, or an empty text."""
         if not self.may_lose and loses_something(proposal):
             return LOSS_NOT_ALLOWED
         if self.covers is not None and not all(self.covers(part.goal) for part in proposal.every_step):

@@ -69,7 +69,7 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """The sentence that takes the place of the forecast's own."""
     saved_vms: frozenset[VmId] = frozenset()
     pasted: str = ""
-    """The same guards and commands as a block for a console."""
+    """The step's guards and commands as a block for a console."""
     all_pasted: str = ""
     """One such block for this step, its `companions` and its `followers`."""
     companions: tuple[StepProposal, ...] = ()

@@ -31,7 +31,7 @@ class OpenStep:
     result: ScriptResult | None = None
     """None: its script is running."""
     quiet_from_ms: int = 0
-    """When its script ended, or a reading last showed work on it or couldn't tell."""
+    """When the step's script ended, or a reading last showed work on it or couldn't tell."""
     answered_ms: int = 0
     is_canceled: bool = False
     has_vm_failed: bool = False

@@ -51,7 +51,7 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     @property
     def state(self) -> RealStepState:
-        """Return how far it has got."""
+        """Return how far the step has got."""
         return RealStepState.RUNNING if self.end is None else self.end.cause.state
 
     @property
@@ -66,12 +66,12 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     @property
     def is_canceled(self) -> bool:
-        """Return whether it has failed because a cancellation has worked."""
+        """Return whether the step has failed because a cancellation has worked."""
         return self.end is not None and self.end.cause is StepCause.CANCELED
 
     @property
     def has_unsettled_error(self) -> bool:
-        """Return whether its script has reported an error, and no reading has yet shown what became of it."""
+        """Return whether the step's script has reported an error, and no reading has yet shown what became of it."""
         return self.end is None and self.answer is not None and self.answer.end is not ScriptEnd.FINISHED
 
     @property
@@ -81,7 +81,7 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     @property
     def offers_start(self) -> bool:
-        """Return whether its sequence has left a VM stopped that it was meant to start again."""
+        """Return whether the step's sequence has left a VM stopped that it was meant to start again."""
         if self.sequence_break is None or self.sent.place is None:
             return False
         state = self.sequence_break.vm_state

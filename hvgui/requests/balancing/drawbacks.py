@@ -21,7 +21,7 @@ class Drawbacks(NamedTuple):
 
     may_fail: bool = False
     has_partner: bool = False
-    """Whether it hosts a VM that should survive when this one fails."""
+    """Whether the node hosts a VM that should survive when this one fails."""
     is_nearly_full: bool = False
     is_in_other_site: bool = False
     text: str = ""
@@ -29,7 +29,7 @@ class Drawbacks(NamedTuple):
     has_bad_record: bool = False
     """Whether the last live migrations of several VMs on this route were slow or failed."""
     is_suspected: bool = False
-    """Whether they were on another of its routes, for which it may be to blame."""
+    """Whether migrations were slow or failed on another of the node's routes, for which it may be to blame."""
 
     @property
     def rank(self) -> tuple[bool, ...]:

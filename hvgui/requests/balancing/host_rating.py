@@ -118,7 +118,7 @@ class Left(msgspec.Struct, frozen=True):
     left: float
     of: float
     is_assumed: bool = False
-    """Whether it rests on a stand-in. Only the lefts of a `Target` say so."""
+    """Whether the amount rests on a stand-in. Only the lefts of a `Target` say so."""
 
     @property
     def share(self) -> float:
@@ -246,7 +246,7 @@ class HostRatings:
         return self._last_findings[1]
 
     def _gaps_against(self, vm: VirtualMachine) -> dict[NodeId, FactGap]:
-        """Return the same for the facts that weren't read."""
+        """Return the unread facts that count against targets for a VM. The last VM's result is cached."""
         if self._last_gaps is None or self._last_gaps[0] is not vm:
             self._last_gaps = (vm, gaps_of_targets(self._cluster, vm))
         return self._last_gaps[1]
@@ -270,7 +270,7 @@ class HostRatings:
         yield from self._n_minus_1.preparing()
 
     def preparing_for_new(self) -> Iterator[None]:
-        """The same for `each_for_new`, which also needs the free MAC addresses."""
+        """Prepare step by step for `each_for_new`, which also needs the free MAC addresses."""
         yield from self.preparing()
         self._macs = self.macs
         yield

@@ -119,7 +119,7 @@ def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def is_interrupted_by_settings(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether only its move type or its priority keeps a drain from live migrating the VM."""
+    """Return whether only a VM's move type or priority keeps a drain from live migrating it."""
     return is_stopped_by_move_type(vm) or is_saved_by_drains(cluster, vm)
 
 

@@ -104,7 +104,7 @@ def restarts_to_move(vm: VirtualMachine) -> bool:
 
 
 def is_stopped_by_move_type(vm: VirtualMachine) -> bool:
-    """Return whether only its move type makes the cluster stop a VM to move it."""
+    """Return whether only a VM's move type makes the cluster stop it for a move."""
     return vm.move_type.stops_vm and not restarts_to_move(vm)
 
 

@@ -35,7 +35,7 @@ class ExportFacts(msgspec.Struct, frozen=True, omit_defaults=True):
     """The ID of the exported VM. Empty: not known, as in labs of earlier versions."""
     name: str = ""
     is_foreign: bool = False
-    """Whether it's in the format of another hypervisor, such as OVF."""
+    """Whether the export is in the format of another hypervisor, such as OVF."""
     unsupported_version: float = 0.0
     """A configuration version that is too old for the cluster. The lab gives the VM the cluster's own."""
     missing_switches: tuple[str, ...] = ()
@@ -57,7 +57,7 @@ class IncomingVm:
     """The VM before `connect_anyway`, `processors` and `start_action` are applied."""
     export: ExportFacts
     is_copy: bool
-    """Whether it gets a new ID. Otherwise the exported VM itself is restored."""
+    """Whether the new VM gets a new ID. Otherwise the exported VM itself is restored."""
     original: VirtualMachine | None = None
     """The VM of this cluster that is exported first. None: the export already exists."""
     copies_files: bool = True
@@ -72,22 +72,22 @@ class IncomingVm:
 
     @property
     def is_twin(self) -> bool:
-        """Return whether it's a copy whose guest keeps the computer name, SID and IP addresses of the original."""
+        """Return whether the VM is a copy whose guest keeps the original's computer name, SID and IP addresses."""
         return self.is_copy and bool(self.planned.guest.identity)
 
     @property
     def is_generalized(self) -> bool:
-        """Return whether it's a copy whose guest gets an identity of its own."""
+        """Return whether the new VM is a copy whose guest gets an identity of its own."""
         return self.is_copy and not self.is_twin
 
     @property
     def stays_disconnected(self) -> bool:
-        """Return whether it's kept off the network, where it would conflict with the original."""
+        """Return whether the new VM is kept off the network, where it would conflict with the original."""
         return self.is_twin and self.connect_anyway is False
 
     @property
     def is_connected_only_in_lab(self) -> bool:
-        """Return whether it's a twin for which nobody has chosen."""
+        """Return whether the new VM is a twin for which nobody has chosen."""
         return self.is_twin and self.connect_anyway is None
 
     @property

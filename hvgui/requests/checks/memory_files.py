@@ -86,7 +86,7 @@ def _refusal(cluster: Cluster, vm: VirtualMachine, place: StoragePlace, needed_b
 
 
 def vms_near_the_limit(cluster: Cluster, vms: Iterable[VirtualMachine], node_count: int) -> set[VmId]:
-    """Return those of some running VMs that may lack the space to restart, if so many of their nodes fail."""
+    """Return the running VMs among `vms` that may lack the space to restart, if so many of their nodes fail."""
     by_place = _growing_by_place(cluster, vms)
     sharing: defaultdict[StoragePlace, list[VirtualMachine]] = defaultdict(list)
     for place, growing in by_place.items():

@@ -616,7 +616,7 @@ def copies_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
 
 
 def duplicate_guests(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
-    """Return those of `copies_of` that run in one of the VM's networks, and so conflict with it while it runs."""
+    """Return the VM's copies that run in one of its networks, and so conflict with it while it runs."""
     networks = _networks(vm)
     return tuple(copy for copy in copies_of(cluster, vm) if _runs_in(cluster.vms[copy], networks))
 

@@ -65,7 +65,7 @@ class VolumeOption(msgspec.Struct, frozen=True):
 
     @property
     def is_known(self) -> bool:
-        """Whether its free space is known."""
+        """Whether the place's free space is known."""
         return self.room_bytes is not None
 
     @property

@@ -59,7 +59,7 @@ class Condition(Generic[R]):
     """The codes of the problems that say that it doesn't hold. For a check of Health, the kind of its finding.
     A blind spot that no problem stands for has a code of its own."""
     applies: Callable[[Cluster, R], bool] | None = None
-    """Whether it concerns this request at all. None: always."""
+    """Whether the condition concerns this request at all. None: always."""
     fix: Callable[[Cluster, R, Problem], Fix | None] | None = None
     needs_cluster: bool = False
     """Whether only a failover cluster has it. A standalone host doesn't list it."""

@@ -45,7 +45,7 @@ class FolderQuestion(NamedTuple):
     pattern: str
     """The regular expression that an answer has to match."""
     wanted: str
-    """The same in words."""
+    """What `pattern` demands, in words."""
 
     @property
     def command(self) -> str:

@@ -43,7 +43,7 @@ def as_block(lines: Iterable[str]) -> str:
 
 
 def as_one_line(commands: Iterable[str]) -> str:
-    """Return the same block for a sentence. The commands can't have comments."""
+    """Return commands as a one-line block that stops at the first error. The commands can't have comments."""
     return f"& {{ $ErrorActionPreference = 'Stop'; {'; '.join(commands)} }}"
 
 
@@ -60,7 +60,7 @@ def for_console(text: str) -> str:
 
 
 def line_for_console(commands: Iterable[str]) -> str:
-    """Return the same as a block of one line. The commands can't have comments."""
+    """Return commands as one line that can be typed into a console. The commands can't have comments."""
     return qualified(with_typable_literals(as_one_line(commands)))
 
 

@@ -27,9 +27,9 @@ class Enterable(NamedTuple):
     """A setting whose real value may not have been read."""
 
     facts: tuple[Fact, ...]
-    """It was read if all of these were."""
+    """The facts that must all have been read for the setting to count as read."""
     parameter: str = ""
-    """Its name in PowerShell, if it's written by `values_to_write`."""
+    """The setting's name in PowerShell, if it's written by `values_to_write`."""
     reading: str = ""
     """How the expression ends that reads it from a VM. Assignments to a role or the cluster are checked anyway."""
 
@@ -121,7 +121,7 @@ def is_assumed(cluster: Cluster, key: str, record: object) -> bool:
 
 
 def assumed_keys(cluster: Cluster, keys: Iterable[str], record: object) -> tuple[str, ...]:
-    """Return those of the keys for which `is_assumed` is true."""
+    """Return the keys for which `is_assumed` is true."""
     return tuple(key for key in keys if is_assumed(cluster, key, record))
 
 

@@ -28,7 +28,7 @@ STATES: Facts = {
 VM_STATE: Facts = {Topic.VM_STATES: ("wrong-state", "not-running"), Topic.VM_CONDITIONS: ()}
 """The state of one VM, for `Request.facts`. A VM whose state wasn't read is taken to be off."""
 VM_STATE_AND_ROLE: Facts = {**VM_STATE, Topic.ROLES: (), Topic.ROLE_STATES: ()}
-"""The same for requests that refuse a VM whose role has failed."""
+"""The state of one VM and of its role, for requests that refuse a VM whose role has failed."""
 NODE_STATE: Facts = {Topic.NODE_STATES: (), Topic.NODES: ()}
 """The state of a node, which is taken to be up."""
 ROOM_FOR_VMS: Facts = {**FREE_MEMORY, Topic.VM_MEMORY: ("memory",)}

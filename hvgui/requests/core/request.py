@@ -39,19 +39,19 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
     """
 
     title_text: ClassVar[str]
-    """Its title. `{node}` stands for the name of the node in the field `node`, and so on; see `names`."""
+    """The request's title. `{node}` stands for the name of the node in the field `node`, and so on; see `names`."""
     cmdlet: ClassVar[str]
-    """Its PowerShell, in which names are quoted; or, after `# `, why there is none."""
+    """The request's PowerShell, in which names are quoted; or, after `# `, why there is none."""
     acts_over_time: ClassVar[bool] = False
-    """Whether its effects unfold over time, although no task or operation carries it out."""
+    """Whether the request's effects unfold over time, although no task or operation carries it out."""
     needs_cluster: ClassVar[bool] = False
     """Whether only a failover cluster has it. A standalone host refuses it before any of its own checks runs."""
     may_be_omitted: ClassVar[tuple[str, ...]] = ()
-    """Its fields without a default that are None if a scenario or a command doesn't give them."""
+    """The request's fields without a default that are None if a scenario or a command doesn't give them."""
     on_azure_local: ClassVar[ArcLimit | None] = None
     """How Azure Local limits it for a VM that Azure Arc manages."""
     facts: ClassVar[Facts] = {}
-    """What its own checks read about its VM, node or volume, or else about the cluster.
+    """What the request's own checks read about its VM, node or volume, or else about the cluster.
 
     Each fact has the codes of the refusals that its mere absence can bring, such as `no-such-disk`. If it wasn't read,
     those give way to the warning `NOT_SIMULATED`.
@@ -66,7 +66,10 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
         raise NotImplementedError
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
-        """Return what it does, for Health's findings and the blind spots. It's only asked if it isn't refused."""
+        """Return what the request does, for Health's findings and the blind spots.
+
+        It's only asked if it isn't refused.
+        """
         del cluster
         return ()
 
@@ -89,7 +92,7 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
 
     @classmethod
     def lack_of_cluster(cls, cluster: Cluster) -> tuple[Problem, ...]:
-        """Return its refusal by a standalone host, if it needs a cluster."""
+        """Return the request's refusal by a standalone host, if it needs a cluster."""
         if cls.needs_cluster and cluster.is_standalone:
             return (no_cluster_problem(cluster),)
         return ()
@@ -104,7 +107,7 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
         return blockers(self.check(cluster))
 
     def why_not_simulated(self, cluster: Cluster) -> Problem | None:
-        """Return its warning `NOT_SIMULATED`, if it has one now."""
+        """Return the request's warning `NOT_SIMULATED`, if it has one now."""
         if not self.facts or not is_imported(cluster):
             return None
         return why_not_simulated(self.refusals(cluster))
@@ -130,12 +133,15 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
 
     @final
     def powershell(self, cluster: Cluster) -> str:
-        """Return its `statements` for other programs: as one block, if there are several. A runbook has more guards."""
+        """Return the request's `statements` for other programs: as one block, if there are several.
+
+        A runbook has more guards.
+        """
         return as_one_statement(self.statements(cluster))
 
     @final
     def powershell_at(self, cluster: Cluster, now_ns: int) -> str:
-        """Return the same for `statements_at`."""
+        """Return the request's `statements_at` for other programs: as one block, if there are several."""
         return as_one_statement(self.statements_at(cluster, now_ns))
 
     def names(self, cluster: Cluster) -> dict[str, str]:

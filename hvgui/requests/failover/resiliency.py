@@ -106,9 +106,9 @@ class SetVmResiliency(JoinedRequest, frozen=True, tag="set-vm-resiliency"):
 
     vm: VmId
     resiliency_seconds: float | None = None
-    """How long it stays on an isolated node. 0: the cluster's setting. None: unchanged."""
+    """How long the VM stays on an isolated node. 0: the cluster's setting. None: unchanged."""
     storage_pause_seconds: float | None = None
-    """How long it stays paused without its disks. 0: no pause, and its guest loses the disks. None: unchanged."""
+    """How long the VM stays paused without its disks. 0: no pause, and its guest loses the disks. None: unchanged."""
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)

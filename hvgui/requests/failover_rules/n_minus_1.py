@@ -89,7 +89,7 @@ class LossResult(msgspec.Struct, frozen=True):
 
     @property
     def lacks_memory(self) -> bool:
-        """Return whether it's for lack of memory that VMs stay offline, or are saved."""
+        """Return whether VMs stay offline, or are saved, for lack of memory."""
         by_totals = self.reason is not None and self.reason.code is ReasonCode.NO_MEMORY
         return by_totals or bool(self.stopped) or any(why.lacks_memory for why in self.reasons.values())
 

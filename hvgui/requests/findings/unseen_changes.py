@@ -84,7 +84,7 @@ def _of_more_memory(cluster: Cluster, vm: VirtualMachine) -> Iterator[JobBlindSp
 
 
 def new_disk_in_guest(cluster: Cluster, effect: Effect) -> Iterator[JobBlindSpot]:
-    """Yield that it's up to the guest whether a new disk is used."""
+    """Yield the blind spot that the guest decides whether a new disk is used."""
     (vm,) = effect.vms
     yield JobBlindSpot(("unused-in-guest",), "whether the guest brings the disk online", _guest_advice(cluster, vm))
 

@@ -33,7 +33,7 @@ class HealthObject(msgspec.Struct, frozen=True, gc=False):
     kind: ObjectKind
     name: str
     id: int = 0
-    """Its ID in the lab. For a checkpoint that of its VM, and for a drive that of its node."""
+    """The object's ID in the lab. For a checkpoint that of its VM, and for a drive that of its node."""
     part: int = 0
     """The ID of the checkpoint, or the number of the drive."""
 
@@ -46,7 +46,7 @@ class HealthFix(msgspec.Struct, frozen=True):
     label: str = ""
     """For the button that makes the requests. Empty if there are none."""
     requests: tuple[Request, ...] = ()
-    """They are made in this order at the same moment, as one step of undo. None: the lab can't do it."""
+    """The fix's requests, made in this order at the same moment, as one step of undo. None: the lab can't do it."""
     question: str = ""
     """What to confirm first, because the fix rests on a guess or gives something up. Empty: nothing."""
 
@@ -76,7 +76,7 @@ class HealthFinding(msgspec.Struct, frozen=True):
     explains: tuple[str, ...] = ()
     """Codes of Validate's findings that can have this cause. They then get no finding of their own."""
     is_gap: bool = False
-    """Whether it's about a fact that wasn't read."""
+    """Whether the finding is about a fact that wasn't read."""
     questions: tuple[Question, ...] = ()
     """Those whose answers it can change. They come from its entry in the catalogue."""
     endangers_instead: tuple[RequestAction, ...] | None = None
@@ -97,7 +97,7 @@ class HealthFinding(msgspec.Struct, frozen=True):
 
     @property
     def sentence(self) -> str:
-        """Return its title and its consequence as running text."""
+        """Return the finding's title and consequence as running text."""
         return f"{self.title}. {self.consequence}"
 
     @property
@@ -131,7 +131,7 @@ class RealFinding(msgspec.Struct, frozen=True, gc=False):
     is_milder: bool = False
     """Whether the lab still has it, with a lower severity."""
     is_later: bool = False
-    """Whether it only came with a reading after the lab's own."""
+    """Whether the finding only came with a reading after the lab's own."""
 
     @property
     def kind(self) -> str:
@@ -235,7 +235,10 @@ class HealthReport(msgspec.Struct, frozen=True):
 
     @property
     def may_be_critical(self) -> bool:
-        """Return whether it is critical, or could be if everything had been read. Accepted gaps don't count."""
+        """Return whether the cluster is critical, or could be if everything had been read.
+
+        Accepted gaps don't count.
+        """
         unread = (finding for finding in self.open_findings if finding.is_gap and finding.severity.rating.is_trouble)
         return self.is_critical or (self.has_open_question and any(unread))
 
@@ -348,12 +351,12 @@ class FixTrial(msgspec.Struct, frozen=True):
     is_fixed: bool
     """Whether the finding is gone afterwards."""
     seconds: float = 0.0
-    """How long it takes in the lab."""
+    """How long the fix takes in the lab."""
     also_fixed: tuple[str, ...] = ()
     """The titles of other findings that go with it."""
     caused: tuple[str, ...] = ()
     """The titles of findings that are new afterwards."""
     refused: str = ""
-    """Why it can't be done now."""
+    """Why the fix can't be done now."""
     time_range: TimeRange | None = None
-    """That of `seconds` in the real cluster, if they depend on a speed that is a guess."""
+    """The range of `seconds` in the real cluster, if they depend on a speed that is a guess."""

@@ -19,7 +19,7 @@ class AcceptRisk(Request, frozen=True, tag="accept-risk"):
     """Accept a finding of the health check with a note, or take that back. The simulated cluster isn't changed."""
 
     finding: str
-    """Its key: `no-witness`."""
+    """The finding's key: `no-witness`."""
     note: str = ""
     accepted: bool = True
     severity: HealthSeverity = HealthSeverity.CRITICAL

@@ -72,7 +72,7 @@ class Relocation(msgspec.Struct, frozen=True):
 
     @property
     def bytes_by_volume(self) -> tuple[tuple[VolumeId, int], ...]:
-        """Return how much of it goes to each volume. Saved memory goes with the first file."""
+        """Return how much data goes to each volume. Saved memory goes with the first file."""
         sizes: dict[VolumeId, int] = {}
         memory_bytes = self.memory_bytes
         for _, file in self.files:

@@ -55,7 +55,7 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
     facts: ClassVar[Facts] = {**VM_STATE, Topic.VM_ADAPTERS: ("no-such-adapter",), Topic.SWITCHES: ("no-switch",)}
 
     adapter: int = 0
-    """Its index among the VM's adapters, from 0."""
+    """The index of the adapter in the VM, from 0."""
     switch: str | None = None
     """The name of the switch; empty: disconnect the adapter; None: leave it where it is."""
     vlan: int | None = None
@@ -63,7 +63,7 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
     protected: bool | None = None
     """Whether the cluster moves the VM away from a node on which its network is down; None: leave it as it is."""
     static_mac: bool | None = None
-    """Whether it keeps its MAC address on every node; None: leave it as it is."""
+    """Whether the adapter keeps its MAC address on every node; None: leave it as it is."""
 
     leaves_files: ClassVar[bool] = True
 
@@ -212,7 +212,7 @@ class RemoveAdapter(FreeVmRequest, frozen=True, tag="remove-adapter"):
     on_azure_local = ArcLimit.THROUGH_AZURE
 
     adapter: int = 0
-    """Its index among the VM's adapters, from 0."""
+    """The index of the adapter in the VM, from 0."""
 
     title_text = "Remove a network adapter from {vm}"
 

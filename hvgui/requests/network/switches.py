@@ -138,7 +138,7 @@ class SetSwitch(JoinedRequest, frozen=True, tag="set-switch"):
 
     switch: str
     name: str | None = None
-    """Its new name."""
+    """The switch's new name."""
     kind: SwitchKind | None = None
     network: NetworkId | None = None
     team: tuple[str, ...] | None = None

@@ -63,7 +63,7 @@ class CorrectNodeProcessors(NodeRequest, frozen=True, tag="correct-node-processo
 
     sockets: int
     model: str = ""
-    """Its key in the catalog. Empty: the model that the node has, which may be any."""
+    """The processor model's key in the catalog. Empty: the model that the node has, which may be any."""
     uses_slat: bool = True
 
     @property

@@ -24,7 +24,7 @@ class StartChaos(JoinedRequest, frozen=True, tag="start-chaos"):
     kinds: tuple[FaultKind, ...] = ()
     """Empty: all kinds."""
     chaos_seed: int = 0
-    """The same seed gives the same failures in every lab. 0: they follow the lab's seed."""
+    """The seed, which gives the same failures in every lab. 0: they follow the lab's seed."""
     mended_after_seconds: float = 300.0
     """On average."""
 

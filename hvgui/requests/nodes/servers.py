@@ -77,7 +77,7 @@ class NewServer(JoinedRequest, frozen=True, tag="new-server"):
     like: NodeId | None = None
     """None: the first member of the cluster."""
     in_domain: bool = True
-    """Whether it has joined the cluster's domain."""
+    """Whether the server has joined the cluster's domain."""
     has_power: bool = True
     links: tuple[ServerLink, ...] | None = None
     """None: the same links and speeds as the node `like`."""
@@ -85,7 +85,7 @@ class NewServer(JoinedRequest, frozen=True, tag="new-server"):
     """None: the same paths as the node `like`. It isn't connected to SANs that aren't listed."""
     uses_slat: bool = True
     hardware_virtualisation: bool = True
-    """Whether it is turned on in the firmware, if the processor supports it."""
+    """Whether hardware virtualization is turned on in the firmware, if the processor supports it."""
 
     # The resulting records
 
@@ -347,7 +347,7 @@ def _domain_of(cluster: Cluster) -> str:
 
 
 def _set_up_like(installation: Installation) -> Installation:
-    """Return the same Windows installation as on another node, without its misconfigurations."""
+    """Return a copy of another node's Windows installation, without its misconfigurations."""
     return Installation(
         installation.system,
         installation.service_pack,
@@ -485,7 +485,7 @@ class ReplaceProcessors(JoinedRequest, frozen=True, tag="replace-processors"):
 
     node: NodeId
     model: str
-    """Its key in the catalogue. Empty: the model that the node has, which may be any."""
+    """The processor model's key in the catalogue. Empty: the model that the node has, which may be any."""
     sockets: int
     uses_slat: bool = True
     """Whether SLAT is used if the model has it. Otherwise it is turned off in the firmware."""

@@ -91,7 +91,7 @@ class NodeMemoryRequest(NodeRequest, frozen=True):
     """The base of requests that change the memory of a node."""
 
     memory_bytes: int
-    """What it has afterward."""
+    """The node's memory afterward."""
 
     def changed(self, node: Node) -> Node:
         """Return the node with its new memory."""

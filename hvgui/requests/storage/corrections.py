@@ -75,7 +75,7 @@ class CorrectDriveSpace(JoinedRequest, frozen=True, tag="correct-drive-space"):
 
     node: NodeId
     drive: str
-    """Its letter, such as `D:`, or the folder in which it's mounted."""
+    """The drive's letter, such as `D:`, or the folder in which it's mounted."""
     free_bytes: int
     size_bytes: int | None = None
     """None: as it is, which may be unknown."""

@@ -104,7 +104,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 
     slot: Slot
     size_bytes: int
-    """What it has afterward."""
+    """The disk's size afterward."""
     extend_volume: bool = False
     """Whether the guest adds the new space to the last volume on the disk. Otherwise it stays unallocated."""
 

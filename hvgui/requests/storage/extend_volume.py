@@ -59,7 +59,7 @@ class LunExtension:
 
     @property
     def new_bytes(self) -> int:
-        """Return its size afterward."""
+        """Return the LUN's size afterward."""
         return self.old_bytes + self.more_bytes
 
     @property
@@ -69,7 +69,7 @@ class LunExtension:
 
     @property
     def is_pool_space_known(self) -> bool:
-        """Return whether it's in a pool, and what it takes and leaves of that rests on no guess."""
+        """Return whether the LUN is in a pool, and what it takes and leaves of that rests on no guess."""
         return self.in_pool is not None and not self.cluster.pool.assumed and not self.is_old_size_assumed
 
     @property
@@ -173,7 +173,7 @@ class LunExtension:
 
     @property
     def virtual_disk(self) -> str:
-        """Return its name in the pool, which the name of its cluster disk has in parentheses."""
+        """Return the LUN's name in the pool, which the name of its cluster disk has in parentheses."""
         inner = self.lun.name.partition("(")[2].removesuffix(")")
         return inner if lun_name_of(inner) == self.lun.name else self.name
 
@@ -228,7 +228,7 @@ class ExtendVolume(VolumeRequest, frozen=True, tag="extend-volume"):
     needs_csv = False
 
     size_bytes: int
-    """What it has afterward."""
+    """The volume's size afterward."""
 
     def title(self, cluster: Cluster) -> str:
         return f"Extend {volume_name(cluster, self.volume)} to {format_bytes(self.size_bytes)}"
@@ -258,7 +258,7 @@ class ExtendLun(LunRequest, frozen=True, tag="extend-lun"):
     needs_cluster = True
 
     size_bytes: int
-    """What it has afterward."""
+    """The LUN's size afterward."""
 
     def title(self, cluster: Cluster) -> str:
         return f"Extend {lun_name(cluster, self.lun)} to {format_bytes(self.size_bytes)}"

@@ -142,7 +142,7 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
     mirror_share: float = USUAL_MIRROR_SHARE
     """The share of its size that is a mirror, with mirror-accelerated parity."""
     thin: bool = False
-    """Whether it takes space of the pool only as it fills. It may then be larger than the pool."""
+    """Whether the volume takes space of the pool only as it fills. It may then be larger than the pool."""
 
     def title(self, cluster: Cluster) -> str:
         return f"Create {self.name or 'a volume'} in the pool"
@@ -367,7 +367,7 @@ class DriveRequest(PoolRequest, frozen=True):
 
     node: NodeId
     drive: int
-    """Its number in the node, from 1."""
+    """The drive's number in the node, from 1."""
 
     def names(self, cluster: Cluster) -> dict[str, str]:
         return {"drive": f"drive {self.drive} of {node_name(cluster, self.node)}"}

@@ -112,7 +112,7 @@ class AddFileShare(LunRequest, frozen=True, tag="add-file-share"):
 
     server: str = "SOFS1"
     share: str = ""
-    """Its name on the server; empty: that of the LUN."""
+    """The share's name on the server; empty: that of the LUN."""
 
     def title(self, cluster: Cluster) -> str:
         return f"Share {lun_name(cluster, self.lun)} as {self.path(cluster)}"
@@ -142,7 +142,7 @@ class VolumeRequest(JoinedRequest, frozen=True):
     """The base of requests on one volume."""
 
     needs_csv: ClassVar[bool] = True
-    """Whether it doesn't apply to an SMB 3 share."""
+    """Whether the request doesn't apply to an SMB 3 share."""
 
     volume: VolumeId
 

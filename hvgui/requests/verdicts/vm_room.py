@@ -191,7 +191,7 @@ class RoomCounter:
         gaps = dict.fromkeys(gap for failure in failures for gap in verdicts.doubts_on(failure))
         self._deciding_gaps = tuple(gap for gap in gaps if gap.topic in DECIDE_ROOM)
         self.caveats = tuple(gap for gap in gaps if gap.topic not in DECIDE_ROOM)
-        """Those of `gaps` that the room isn't calculated from. They are no obstacles, and make it an upper limit."""
+        """The gaps that the room isn't calculated from. They are no obstacles, and make it an upper limit."""
         self.gaps = (*self._deciding_gaps, *self.caveats)
         """The facts that weren't read, and on which it depends whether the failure is sustained."""
         obstacles = [*(_Obstacle(self.doubt_sentence(gap)) for gap in self._deciding_gaps), *self._remove_obstacles()]

@@ -119,13 +119,13 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
     iso: str = ""
     """The path of the installation image on its node. Empty: its DVD drive is empty."""
     workload: str = ""
-    """What its guest does, such as `file server`. Empty: it has no clients, and doesn't use its disk."""
+    """What the VM's guest does, such as `file server`. Empty: it has no clients, and doesn't use its disk."""
     dynamic_memory: bool = False
-    """Whether its memory follows its demand, up to twice the startup memory."""
+    """Whether the VM's memory follows its demand, up to twice the startup memory."""
     folder: str = ""
     """A folder on a drive of the node, in which the VM gets one of its own. Empty: the host's default folder."""
     installed_bytes: int = 0
-    """What its guest has already written to the disk."""
+    """What the VM's guest has already written to the disk."""
 
     def title(self, cluster: Cluster) -> str:
         del cluster
@@ -344,7 +344,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
         return not self.size_bytes or self.volume is not None or self.lun is not None
 
     def gets_role(self, cluster: Cluster) -> bool:
-        """Return whether it's added to the cluster. A standalone host has none to add it to."""
+        """Return whether the VM is added to the cluster. A standalone host has none to add it to."""
         return self.is_clustered and not cluster.is_standalone
 
 

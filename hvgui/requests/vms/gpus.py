@@ -44,7 +44,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
     title_text = "Assign a host device to {vm}"
 
     device: str = "GPU"
-    """Its display name."""
+    """The device's display name."""
     kind: DeviceKind = DeviceKind.ASSIGNED
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

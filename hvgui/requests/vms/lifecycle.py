@@ -77,7 +77,7 @@ class VmRequest(JoinedRequest, frozen=True):
     wmi_state: ClassVar[int] = 0
     """The state to request through WMI if there is no cmdlet."""
     actions: ClassVar[tuple[RequestAction, ...]] = (RequestAction.START,)
-    """What it does to the VM on its node."""
+    """What the request does to the VM on its node."""
     from_states: ClassVar[tuple[VmState, ...]] = ()
     """States from which starting or resuming the VM leads to an allowed state."""
 

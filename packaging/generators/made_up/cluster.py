@@ -136,7 +136,7 @@ class Vm:
 
     @property
     def is_running(self) -> bool:
-        """Whether it runs."""
+        """Whether the VM runs."""
         return self.state == "Running"
 
 

@@ -34,7 +34,7 @@ class VmLoad(NamedTuple):
     """What a running VM uses."""
 
     cpu_share: float
-    """Of its own virtual processors."""
+    """The share of the VM's own virtual processors that is in use."""
     demand_bytes: int
     assigned_bytes: int
     iops: float

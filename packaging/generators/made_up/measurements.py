@@ -18,7 +18,7 @@ READ_SHARE = 0.7
 _GROWTH_PER_DAY = 0.0005
 """Of the nodes' loads."""
 _LINK_SHARE = 0.62
-"""How much of its link a migration gets. Like all figures here, it is made up."""
+"""The share of its link that a migration gets. Like all figures here, it is made up."""
 
 
 def samples(cluster: MadeUpCluster) -> list[Json]:

@@ -30,7 +30,7 @@ class HostVm(NamedTuple):
     """With Dynamic Memory, the maximum. It starts with half of that."""
     drive: str
     data_gib: int = 0
-    """What it stores besides its system disk, on a disk of twice that size."""
+    """What the VM stores besides its system disk, on a disk of twice that size."""
     is_dynamic: bool = False
     state: str = "Running"
     start_action: str = "StartIfRunning"

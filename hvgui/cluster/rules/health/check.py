@@ -115,7 +115,7 @@ class FaultRule(NamedTuple):
     is_harmless: Callable[[ReportedFault], bool] = lambda _: False
     """Whether a fault is too slight to endanger anything yet."""
     is_of_volume: bool = False
-    """Whether its part is a volume. It then goes with the volume, and only concerns what uses that."""
+    """Whether the fault's part is a volume. It then goes with the volume, and only concerns what uses that."""
     network_name: Callable[[ReportedFault], str] = lambda _: ""
     """Returns the cluster network that a fault is about, if any. It then only concerns what is sent over that."""
     can_be_dismissed: bool = False
@@ -124,11 +124,11 @@ class FaultRule(NamedTuple):
     in_warning: str = ""
     """The consequence in a job's warning, if Health's own quotes Windows."""
     is_between_vms: bool = False
-    """Whether it takes two VMs with the same part. A warning on one then names the others too."""
+    """Whether the fault needs two VMs with the same part. A warning on one then names the others too."""
     exposes_vms: bool = False
-    """Whether it puts all VMs of its nodes at risk."""
+    """Whether the fault puts all VMs of its nodes at risk."""
     fails_test: bool = False
-    """Whether its test in Validate fails although it's only a warning."""
+    """Whether the test in Validate fails although the finding is only a warning."""
     explains: tuple[str, ...] = ()
     """Codes of Validate's findings that can have this cause."""
     on_host: HostTexts = HostTexts()
@@ -154,7 +154,7 @@ class HealthCheck(NamedTuple):
     """Why no job warns, in whole sentences. An entry needs this or `endangers`. With both, it's about `silent_kinds`,
     or about the milder cases of its findings."""
     silent_kinds: tuple[str, ...] = ()
-    """Those of its kinds that endanger nothing, although others do."""
+    """The check's kinds of findings that endanger nothing, although others do."""
     facts_decide: tuple[RequestAction, ...] | None = None
     """The actions that are unknown if its facts weren't read. None: all that it endangers. The others would be unknown
     in most clusters, for a finding that could only concern them in a few."""
@@ -168,13 +168,16 @@ class HealthCheck(NamedTuple):
     """Why those questions are unknown while it has a finding, as a clause with `{names}`. Empty: the simulation
     has the cause, or the plan warns of it."""
     listed_as: str = ""
-    """Its phrase under Checked or Not checked. Empty: that of another check, or of a missing fact, stands for it."""
+    """The check's phrase under Checked or Not checked.
+
+    Empty: that of another check, or of a missing fact, stands for it.
+    """
     is_of_nodes: bool = False
     """Whether `of the nodes` follows that phrase."""
     reads: Topic | None = None
     """The one of `needs` that only a real cluster has, and that older collectors lack."""
     remark: str = ""
-    """Its thresholds and limits, for the guide."""
+    """The check's thresholds and limits, for the guide."""
     needs_cluster: bool = False
     """Whether only a failover cluster can have its findings. A standalone host isn't checked for it."""
 

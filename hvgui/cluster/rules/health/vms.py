@@ -40,7 +40,7 @@ def _is_still_short(cluster: Cluster, fault: ReportedFault) -> bool:
 
 
 def _severity_of_shortage(cluster: Cluster, fault: ReportedFault) -> HealthSeverity:
-    """It's a warning if a guest lacks memory that it may have. A maximum that is too low can be meant."""
+    """Return a warning if a guest lacks memory that it may have. A maximum that is too low can be meant."""
     is_starving = fault.vm is not None and is_stuck(cluster.vms[fault.vm])
     return HealthSeverity.WARNING if is_starving else HealthSeverity.INFO
 

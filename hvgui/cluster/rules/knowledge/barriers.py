@@ -15,7 +15,7 @@ class ReadTarget(enum.Enum):
     HOST = enum.auto()
     """Another computer, which has no cluster."""
     THIS_COMPUTER = enum.auto()
-    """It's read without the network and without signing in, whether it's a host or a node."""
+    """The local computer, read without the network and without signing in, whether it's a host or a node."""
 
 
 CURES = {

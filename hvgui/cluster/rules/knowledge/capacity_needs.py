@@ -60,7 +60,7 @@ def are_processors_known(cluster: Cluster, gaps: Collection[FactGap]) -> bool:
 
 
 def is_host_memory_known(cluster: Cluster, gaps: Collection[FactGap]) -> bool:
-    """Return whether it's known how much memory a standalone host has for VMs. That doesn't depend on its VMs."""
+    """Return whether a standalone host's memory for VMs is known. That doesn't depend on its VMs."""
     if find_deciding_gap(gaps, (Topic.NODE_MEMORY, Topic.HOST_RESERVE, Topic.UNKNOWN_QUERY)):
         return False
     if cluster.profile.is_desktop and gaps:

@@ -25,11 +25,11 @@ from hvgui.cluster.values.names import list_names
 CPU_USAGE = (Input.CPU_LOAD, Input.VM_PROCESSORS, Input.NODE_PROCESSORS)
 """What the simulated processor usage of a node or the cluster is made of."""
 MEMORY_IN_USE = (Input.VM_MEMORY, Input.NODE_MEMORY, Input.HOST_RESERVE)
-"""The same for their used and their free memory."""
+"""The inputs of the used and the free memory of a node or the cluster."""
 MEMORY_DEMAND = (Input.MEMORY_DEMAND, Input.VM_MEMORY)
-"""The same for what a guest uses of its memory."""
+"""The inputs of a guest's memory demand."""
 MIGRATION_TIMES = (*MEMORY_IN_USE, *CPU_USAGE, Input.LINK_SPEED)
-"""The same for drains and patch nights.
+"""The inputs of the times of drains and patch nights.
 
 Nearly every import also lacks the speed of its storage, and what guests with static memory do with it. The answers
 say so once, among their assumptions.
@@ -201,6 +201,6 @@ def _volumes_and_luns(cluster: Cluster, record: object) -> Iterator[object]:
 
 
 def is_chain_unknown(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether it isn't known which of a VM's files build on which. Figures on merging then mean nothing."""
+    """Return whether the parents of a VM's disk files are unknown. Figures on merging then mean nothing."""
     gap = gap_of(cluster, Topic.CHECKPOINTS, vm)
     return gap is not None and gap.cause is GapCause.UNCLEAR

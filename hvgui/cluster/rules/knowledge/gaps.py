@@ -110,7 +110,7 @@ def questions_asked(cluster: Cluster) -> tuple[Question, ...]:
 
 
 def questions_needing(cluster: Cluster, topic: Topic) -> tuple[Question, ...]:
-    """Return those of `questions_asked` that depend on a kind of fact."""
+    """Return the questions in `questions_asked` that depend on a kind of fact."""
     if not cluster.is_standalone:
         return QUESTIONS[topic]
     questions = []

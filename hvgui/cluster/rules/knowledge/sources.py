@@ -122,7 +122,7 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
 
 
 def unchanged_vms(cluster: Cluster, what: Input, vms: Container[VmId]) -> Iterator[tuple[Source, list[VmId]]]:
-    """Yield those of some VMs whose input has exactly its imported value, by source. Clones are left out."""
+    """Yield the given VMs whose input has exactly its imported value, by source. Clones are left out."""
     value_of = _FIGURES[what].value
     for shared in cluster.sources.origins:
         if shared.input is not what:

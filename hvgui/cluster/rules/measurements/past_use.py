@@ -34,7 +34,7 @@ class PastUse(NamedTuple):
     trend: UseTrend | None = None
 
     def times(self, factor: float) -> PastUse:
-        """Return the same in another unit."""
+        """Return the use and its trend multiplied by a factor, to convert their unit."""
         days = tuple((day, value * factor) for day, value in self.days)
         return PastUse(days, self.trend and self.trend.times(factor))
 

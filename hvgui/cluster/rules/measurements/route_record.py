@@ -72,7 +72,7 @@ class _Move(NamedTuple):
 
     @property
     def is_bad(self) -> bool:
-        """Return whether it failed, was slow or had a long blackout."""
+        """Return whether the migration failed, was slow or had a long blackout."""
         return self.has_failed or self.slow_seconds > 0 or self.long_blackout_seconds > 0
 
 

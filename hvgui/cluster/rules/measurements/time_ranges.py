@@ -63,7 +63,7 @@ _ZEROS_FASTER = 2.0
 MIGRATION_FACTOR = 1.5
 """The model is within this factor of all published live migrations."""
 _UNMEASURED_MIGRATION_FACTOR = 2.0
-"""The same above the speeds that were published. An estimate."""
+"""The factor by which the model may be off above the published network speeds. An estimate."""
 _MEASURED_OVER_TCP = 10 * GIGABIT
 _MEASURED_OVER_SMB = 20 * GIGABIT
 """The fastest published migrations: P2 and L11."""

@@ -16,7 +16,10 @@ from hvgui.cluster.values.units import GIB
 SYSTEM_DRIVE_RESERVE_BYTES = 10 * GIB
 """What a write should leave free on a system drive. Our own margin for Windows itself. On a server, it has to."""
 DESKTOP_RESERVE_BYTES = 2 * GIB
-"""What it has to leave on Windows 10 and 11, whose only drive is often nearly full. desktop.ps1 has the same figure."""
+"""What a write has to leave free on Windows 10 and 11, whose only drive is often nearly full.
+
+desktop.ps1 has the same figure.
+"""
 
 _MIN_FREE_BYTES_OF_AZURE_LOCAL = 30 * GIB
 """The free space that Azure Local requires for its updates."""

@@ -63,7 +63,7 @@ class Access(enum.Enum):
     DIRECT = "direct"
     REDIRECTED = "redirected"
     WAITING = "waiting"
-    """Its owner or coordinator is changing, and reads and writes wait until that is done."""
+    """The storage's owner or coordinator is changing, and reads and writes wait until that is done."""
     NONE = "none"
 
     @property

@@ -97,7 +97,7 @@ class StoragePlace(NamedTuple):
 
     @property
     def is_local(self) -> bool:
-        """Whether it is a node's own disk."""
+        """Whether the place is a node's own disk."""
         return self.volume is None and self.lun is None
 
     @property
@@ -106,7 +106,7 @@ class StoragePlace(NamedTuple):
         return self.volume is not None or bool(self.drive)
 
     def drive_in(self, cluster: Cluster) -> NodeDrive | None:
-        """Return its record, if it's a drive that was read or entered."""
+        """Return the place's record, if it's a drive that was read or entered."""
         if self.local_node is None:
             return None
         return cluster.node_drives.get((self.local_node, self.drive))
@@ -126,7 +126,7 @@ class StoragePlace(NamedTuple):
         return self.is_local or self.volume in cluster.volumes or self.lun in cluster.luns
 
     def name_in(self, cluster: Cluster) -> str:
-        """Return its name, as it stands in a list."""
+        """Return the place's name, as it stands in a list."""
         if self.volume in cluster.volumes:
             return cluster.volumes[self.volume].name
         if self.lun in cluster.luns:
@@ -140,7 +140,7 @@ class StoragePlace(NamedTuple):
         return "A removed volume"
 
     def name_in_sentence(self, cluster: Cluster) -> str:
-        """Return its name, as it stands in the middle of a sentence."""
+        """Return the place's name, as it stands in the middle of a sentence."""
         if not self.is_local or self.drive:
             return self.name_in(cluster)
         if self.local_node in cluster.nodes:
@@ -234,7 +234,7 @@ def room_limit(cluster: Cluster, place: StoragePlace) -> int | None:
 
 
 def has_less_room(cluster: Cluster, place: StoragePlace, size_bytes: int) -> bool:
-    """Return whether it's known that so much can't be written to a place."""
+    """Return whether a place is known to lack the room for `size_bytes`."""
     limit_bytes = room_limit(cluster, place)
     return limit_bytes is not None and limit_bytes < size_bytes
 
@@ -307,7 +307,7 @@ class VmSpace(NamedTuple):
     growth_bytes: int
     """How much more its disks can take."""
     shared_disks: tuple[VirtualDisk, ...] = ()
-    """Those of its disks that other VMs may count too."""
+    """The VM's disks that other VMs may count too."""
     arriving_bytes: int = 0
     """The part of `disk_bytes` that is still being written."""
     is_minimum: bool = False

@@ -11,7 +11,7 @@ from hvgui.cluster.values.units import in_seconds
 
 
 def checkpoint_age(cluster: Cluster, checkpoint: Snapshot, time_ns: int) -> timedelta | None:
-    """Return its age at a moment of the lab's clock, or None if that isn't known."""
+    """Return a checkpoint's age at a moment of the lab's clock, or None if that isn't known."""
     calendar = cluster.calendar
     now = calendar.moment(calendar.present_ns(time_ns))
     if checkpoint.created and now is not None:

@@ -36,7 +36,10 @@ from hvgui.cluster.values.units import GIB, MIB
 EXTRA_SECONDS_AN_OPERATION = 70e-6
 """The extra host processor time for an emulated disk operation, compared with one over VMBus."""
 EXTRA_SECONDS_A_BYTE = 25e-9
-"""The same for each byte through an emulated network adapter: about a third of a core at 100 Mbit/s."""
+"""The extra host processor time per byte through an emulated network adapter.
+
+That is about a third of a core at 100 Mbit/s.
+"""
 MAX_EMULATED_IOPS = 1_500.0
 MAX_EMULATED_NETWORK_BYTES_PER_SECOND = 12_500_000.0
 
@@ -130,7 +133,7 @@ def has_drivers_in_kernel(profile: Profile, guest: Guest) -> bool:
 
 
 def installed_bytes(disk_bytes: int) -> int:
-    """Return how much of its system disk a made-up guest takes."""
+    """Return how much a made-up guest takes of its system disk."""
     return int(SYSTEM_DISK_FILL_SHARE * min(disk_bytes, SYSTEM_DISK_BYTES)) // MIB * MIB
 
 

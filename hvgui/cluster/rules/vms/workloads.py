@@ -35,7 +35,7 @@ class RegionShape(msgspec.Struct, frozen=True):
 
     name: str
     share: float
-    """Its share of the VM's memory, 0..1."""
+    """The region's share of the VM's memory, 0..1."""
     rewrites_per_second: float = 0.0
     """The write rate, in region sizes per second."""
     pattern: WritePattern = WritePattern.RANDOM
@@ -62,7 +62,7 @@ class Workload(msgspec.Struct, frozen=True):
     priority: Priority = Priority.MEDIUM
     desktop: bool = False
     frequency: int = 1
-    """Its frequency relative to the other kinds in a generated cluster."""
+    """The workload's frequency relative to the other kinds in a generated cluster."""
     disk_growth: LoadCurve = LoadCurve()
     """The rate at which its dynamic disks grow, in bytes per second."""
 
@@ -72,7 +72,7 @@ class Workload(msgspec.Struct, frozen=True):
         return self.name == "domain controller"
 
     def load(self, shift_seconds: float = 0.0, factor: float = 1.0) -> Load:
-        """Return its load with shifted peaks and scaled processor use, for variety."""
+        """Return the workload's load with shifted peaks and scaled processor use, for variety."""
         return Load(
             cpu=_shifted(self.cpu, shift_seconds, factor),
             memory=_smoothed(_shifted(self.memory, shift_seconds, 1.0)),

@@ -39,7 +39,7 @@ class _EarlierCurve(NamedTuple):
     vm: int
     curve: LoadCurve
     sample_count: int
-    """It holds for so many samples from the oldest on, unless an even earlier curve does."""
+    """The curve holds for so many samples from the oldest on, unless an even earlier curve does."""
 
 
 def mean_node_loads(world: World, seconds: list[int]) -> Column:

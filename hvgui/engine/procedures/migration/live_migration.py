@@ -121,7 +121,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     step: LiveStep
     network: NetworkId
     flow: int | None = None
-    """Its row among the flows, from the first pass to the last byte of the blackout."""
+    """The migration's row among the flows, from the first pass to the last byte of the blackout."""
     copy: Precopy | None = None
     work_mark: float = 0.0
     """`Guests.work_seconds` of the VM when `copy` was last updated. The work since then dirties more pages."""

@@ -334,7 +334,7 @@ class Move(Procedure, frozen=True, kw_only=True, tag="move"):
 
     step: MoveStep
     starts: bool
-    """Whether it should run on the target, because it was running or its node failed."""
+    """Whether the VM should run on the target, because it was running or its node failed."""
     ran: bool
     """Whether clients could reach it as the move began."""
 

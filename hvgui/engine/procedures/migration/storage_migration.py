@@ -68,7 +68,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
     network: NetworkId | None = None
     """The network that carries the files to another node. None: the VM's own node can access both locations."""
     waits: bool = False
-    """Whether it is queued."""
+    """Whether the migration is queued."""
 
     def saying(self, disk: VirtualDisk) -> str:
         return f"{disk.name} is being copied"

@@ -40,7 +40,7 @@ class Absences:
         self._parts: dict[tuple[str, str], dict[int, list[PsObject]]] = {}
 
     def of(self, path: str, expected: Iterable[int]) -> Lack:
-        """Return those of the expected objects that lack the property with this path, in any of their parts."""
+        """Return the expected objects that lack the property with this path, in any of their parts."""
         section, _, inner = path.partition(".")
         owner, _, name = inner.rpartition(".")
         row = properties()[path]

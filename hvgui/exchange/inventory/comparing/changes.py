@@ -126,7 +126,7 @@ class InventoryChange(msgspec.Struct, frozen=True):
 
     @property
     def subject(self) -> str:
-        """Return its object as a sentence begins with it: `Node HV01`."""
+        """Return the changed object as a sentence begins with it: `Node HV01`."""
         return f"{self.what[0].upper()}{self.what[1:]} {self.name}"
 
     def __str__(self) -> str:

@@ -106,7 +106,10 @@ class FieldDifference(NamedTuple):
 
     @property
     def is_bookkeeping(self) -> bool:
-        """Return whether it merely follows from other changes. It's then only reported if nothing else differs."""
+        """Return whether the difference merely follows from other changes.
+
+        It's then only reported if nothing else differs.
+        """
         return any(name in _BOOKKEEPING or name.endswith("_ns") or name.startswith("last_") for name in self.path)
 
 

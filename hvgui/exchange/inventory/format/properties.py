@@ -26,7 +26,7 @@ _FLAGS = ("nodes.StatusInformation",)
 
 
 class Absence(enum.Enum):
-    """What it means if an object lacks a property. The comment at the top of `properties.toml` explains each."""
+    """The meaning of a property that an object lacks. The comment at the top of `properties.toml` explains each."""
 
     ESSENTIAL = "essential"
     NOT_ASKED = "not asked"

@@ -68,7 +68,7 @@ class _SourcedLoad(NamedTuple):
     origin: Origin
 
     def curve(self, noise: float, least: float = 0.0) -> LoadCurve:
-        """Return it as a curve. A week is rounded to three digits, which keeps lab files small."""
+        """Return the load as a curve. A week is rounded to three digits, which keeps lab files small."""
         values = np.maximum(self.values, least)
         if len(values) == 1:
             if values.item():

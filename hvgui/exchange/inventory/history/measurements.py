@@ -36,7 +36,7 @@ class Series(msgspec.Struct, frozen=True, eq=False):
     """One series of the performance history."""
 
     name: str
-    """Its name in Windows, in lower case: `vm.cpu.usage`."""
+    """The name of the series in Windows, in lower case: `vm.cpu.usage`."""
     subject: str
     """A VM's ID, or the name of a node or a volume, in lower case. Empty: the cluster."""
     start: datetime
@@ -50,9 +50,9 @@ class Week(msgspec.Struct, frozen=True, eq=False):
 
     values: Values
     measured_hours: int
-    """How many of them were measured. The others have the average of the same time on the other days."""
+    """How many hours were measured. The others have the average of the same time on the other days."""
     is_recorded: bool = False
-    """Whether it comes from a recording, and not from Windows."""
+    """Whether the week comes from a recording, and not from Windows."""
 
 
 class Measurements:

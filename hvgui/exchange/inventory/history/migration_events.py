@@ -38,7 +38,7 @@ class MigrationEvent(NamedTuple):
 
     @property
     def seconds(self) -> float:
-        """Return how long it took."""
+        """Return how long the migration took."""
         return (self.end - self.start).total_seconds()
 
 

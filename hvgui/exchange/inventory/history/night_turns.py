@@ -61,7 +61,7 @@ class LoggedTurn:
     may_have_updates: bool = False
     """Whether one had ended before the restart, and no Setup log says if it needed that."""
     was_staged: bool = False
-    """Whether its updates were installed before its drain."""
+    """Whether the node's updates were installed before its drain."""
     repaired_first: bool = True
 
     @property
@@ -71,17 +71,17 @@ class LoggedTurn:
 
     @property
     def up(self) -> float:
-        """Return when it was back."""
+        """Return when the node was back."""
         return max((*(end for _, end in self.restarts), self.resumed or -inf, self.paused or -inf))
 
     @property
     def start(self) -> float:
-        """Return when its first step began."""
+        """Return when the node's first step began."""
         return min(start for _, start, _ in self.steps)
 
     @property
     def end(self) -> float:
-        """Return when its last step ended."""
+        """Return when the node's last step ended."""
         return max(end for _, _, end in self.steps)
 
     def add(self, step: NightStep, start: float, end: float) -> None:
@@ -174,7 +174,7 @@ def _joined(turns: list[LoggedTurn]) -> list[LoggedTurn]:
 
 
 def _between(moves: Sequence[LoggedMove], start: float, end: float) -> Sequence[LoggedMove]:
-    """Return those of the sorted moves that began in a time."""
+    """Return the moves that began between two moments. `moves` must be sorted."""
     first, last = (bisect_left(moves, moment, key=lambda move: move.start) for moment in (start, end))
     return moves[first:last]
 

@@ -465,7 +465,7 @@ _LEVEL_OF_2012 = 7
 _BUILD_OF_2012 = 9200
 _FIRST_BUILD_OF_HYPER_V_R2 = 7600
 _FIRST_VM_VERSION = 5.0
-"""That of 2012 R2."""
+"""The VM configuration version of Windows Server 2012 R2."""
 
 
 def profile_of(
@@ -562,7 +562,7 @@ def first_build(profile: Profile) -> int:
 
 _MAX_SYSTEMS = 1_000
 _MAX_FAULT_DOMAIN_DEPTH = 8
-"""It ends a cycle. A real tree has four levels: site, rack, chassis and node."""
+"""The depth at which a cycle of fault domains is cut off. A real tree has four levels: site, rack, chassis and node."""
 
 
 def with_fault_domains(nodes: Sequence[Node], root: PsObject) -> tuple[Node, ...]:

@@ -837,7 +837,7 @@ _SERVICES: dict[str, IntegrationService | None] = {
     "guest service interface": None,
     "gastdienstschnittstelle": None,
 }
-"""By their English and German names, for inventories without IDs. None: it isn't simulated."""
+"""The integration services by their English and German names, for inventories without IDs. None: it isn't simulated."""
 
 _ACTION = "AutomaticCriticalErrorAction"
 _TIMEOUT = "AutomaticCriticalErrorActionTimeout"

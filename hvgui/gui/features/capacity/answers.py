@@ -32,7 +32,7 @@ class CapacityAnswers(QObject):
         self.question = CapacityQuestion()
         self.wishes: tuple[OptionWish, ...] = ()
         self.report: CapacityReport | None = None
-        """It stays while a newer one is calculated."""
+        """The last report, which stays while a newer one is calculated."""
         self.options: tuple[CapacityOption, ...] = ()
         """Empty until they have been tried for the present report."""
         self.stopped = ""

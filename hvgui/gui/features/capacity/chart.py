@@ -50,7 +50,7 @@ class CapacityChart(PaintedGraph):
         self.legend = legend
         self.resource: CapacityResource | None = None
         self.option: CapacityResource | None = None
-        """The same resource after the selected option."""
+        """The chart's resource after the selected option."""
         self._caption = ""
         self._days: list[date] = []
         self._bottom, self._top = 0.0, 1.0

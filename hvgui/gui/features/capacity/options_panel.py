@@ -40,11 +40,11 @@ class OptionsPanel(Panel):
         self._answers = answers
         self._has_options = True
         self.wish: OptionWish | None = None
-        """That of the selected row."""
+        """The wish of the selected row."""
         self._order: list[OptionWish | None] = []
         """Of the rows. It stays while they are being finished, so that none moves under the pointer."""
         self._row_count = _USUAL_ROWS
-        """It stays while new options are tried, so that the page doesn't jump."""
+        """The number of rows. It stays while new options are tried, so that the page doesn't jump."""
         self.table = OptionsTable(self)
         self.table.itemSelectionChanged.connect(self._on_selection_changed)
         self.table.try_wanted.connect(self._try)

@@ -76,7 +76,7 @@ class OptionsTable(QTreeWidget):
         super().__init__(parent)
         with_name(self, "capacity options", tr("Options"))
         self.links: list[QPushButton] = []
-        """That of each row."""
+        """The link of each row."""
         self._scheme: Colors | None = None
         self.setHeaderLabels([*map(tr, OPTION_HEADINGS), ""])
         for heading, explanation in _EXPLANATIONS.items():

@@ -38,7 +38,7 @@ class CapacityTab(PageGround):
 
     @property
     def page(self) -> CapacityPage:
-        """Its contents."""
+        """The tab's page, which is built on first use."""
         page = self._begun_page()
         built(self._steps)
         return page

@@ -76,7 +76,7 @@ class OutageAnswer:
         return self._job.times.began_ns, self._job.cluster.chaos, self._job.repairs()
 
     def is_current(self) -> bool:
-        """Return whether its words still hold."""
+        """Return whether the answer's words still hold."""
         return self._harm is self._job.harm_since_sent() and self._basis == self._present_basis()
 
     def brief(self) -> Brief:

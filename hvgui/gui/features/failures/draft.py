@@ -38,5 +38,5 @@ class FailureDraft(Draft):
 
     @property
     def is_lasting(self) -> bool:
-        """Whether it can cause new outages for as long as it's on."""
+        """Whether the failure can cause new outages for as long as it's on."""
         return self.mode in (HEARTBEATS, RANDOM)

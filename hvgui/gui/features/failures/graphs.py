@@ -133,7 +133,7 @@ class FailureGraphs(QWidget):
         self._drives_area = PictureArea(self.drives)
         self._drives_area.hide()
         self.repair_graph: JobGraph | None = None
-        """It's made when it's first needed, because a graph takes long to build."""
+        """The graph of the repair. It's made when it's first needed, because a graph takes long to build."""
         self._column = vbox((self.picture, 1), self._drives_area, (self._chart_area, 1), margins=0, spacing=8)
         self.setLayout(self._column)
         self._trial_account: tuple[FailurePreview, IncidentAccount] | None = None

@@ -136,7 +136,7 @@ class FindingGroup(QWidget):
         self.more.setIcon(icon("chevron-right", Ink.MUTED))
 
     def open_by_default(self) -> None:
-        """Show its findings, unless the user has decided otherwise."""
+        """Show the group's findings, unless the user has decided otherwise."""
         if not self._was_toggled:
             self.limit = max(self.limit, _ROWS_AT_ONCE)
 
@@ -311,7 +311,7 @@ class FixFirstPanel(Panel):
         return state._replace(trial=trial, waiting="" if trial else tr("It couldn't be tried on a copy of the lab."))
 
     def _is_pending(self, fix: MadeFix) -> bool:
-        """Return whether it's too early to tell if a fix has worked."""
+        """Return whether a fix's result is still open."""
         return fix.first is None or self._monitor.is_checking or self._fixes.is_running(fix)
 
     def _show_answer(self, report: HealthReport | None) -> None:

@@ -40,7 +40,7 @@ class RowState(NamedTuple):
     waiting: str = ""
     """What is shown in place of before and after."""
     is_made: bool = False
-    """Whether its fix was made, and the finding is yet to go."""
+    """Whether the fix was made, and the finding is yet to go."""
     can_skip: bool = False
     why_not: str = ""
     """Why the lab can't be changed now."""
@@ -82,7 +82,7 @@ class HealthRow(QWidget):
 
     @property
     def tab_stops(self) -> tuple[QWidget, ...]:
-        """Its parts in the order of the Tab key."""
+        """The row's parts in the order of the Tab key."""
         return (self, self.button, self.followers, *(() if self.details is None else self.details.links))
 
     def show_followers(self, followers: Sequence[HealthFinding], *, are_shown: bool) -> None:

@@ -26,11 +26,11 @@ class MadeFix:
     answer: Future[Receipt]
     trial: Future[FixTrial]
     first: CommandMark | None = None
-    """Its first command, once that is on the timeline."""
+    """The fix's first command, once that is on the timeline."""
 
     @property
     def needs_time(self) -> bool:
-        """Whether its effect only comes as the clock runs."""
+        """Whether the fix's effect only comes as the clock runs."""
         return (
             self.answer.done()
             and not why_refused(self.answer)
@@ -39,7 +39,7 @@ class MadeFix:
 
     @property
     def ends_ns(self) -> int | None:
-        """When it ended on the copy of the lab. None: that isn't known."""
+        """When the fix ended on the copy of the lab. None: that isn't known."""
         if self.first is not None and self._trial_ns:
             return self.first.time_ns + self._trial_ns
         return None

@@ -60,7 +60,7 @@ class HealthTab(PageGround):
 
     @property
     def page(self) -> HealthPage:
-        """Its contents."""
+        """The tab's page, which is built on first use."""
         if self._page is None:
             from hvgui.gui.features.health.page import HealthPage  # noqa: PLC0415  not before it is wanted
 

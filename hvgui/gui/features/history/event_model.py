@@ -184,7 +184,7 @@ class EventGroup:
 
     @property
     def is_row(self) -> bool:
-        """Whether it has enough events to be one row."""
+        """Whether the group has enough events to be one row."""
         return len(self.events) >= MIN_GROUPED
 
     @property

@@ -66,12 +66,12 @@ class ShownMigration:
     buffer: Line = EMPTY_LINE
     stalls: tuple[StallSpan, ...] = ()
     is_rough: bool = False
-    """Whether it's a forecast for a real cluster, which isn't known to the millisecond."""
+    """Whether the migration is a forecast for a real cluster, which isn't known to the millisecond."""
     time_range: TimeRange | None = None
     is_assumed: bool = False
-    """Whether it's a forecast for a VM whose memory is made up."""
+    """Whether the migration is a forecast for a VM whose memory is made up."""
     harm: Harm = NO_HARM
-    """That of a forecast."""
+    """The harm that the forecast predicts."""
     recorded: Task | None = None
 
     @property
@@ -88,7 +88,7 @@ class ShownMigration:
 
     @property
     def duration_text(self) -> str:
-        """How long all of it takes."""
+        """How long the whole migration takes."""
         if self.time_range is not None:
             return self.time_range.text
         if self.series.kind is TaskKind.QUICK_MIGRATION and self.is_rough:

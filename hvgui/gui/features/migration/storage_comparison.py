@@ -96,7 +96,7 @@ class StorageComparison(AnswerPage):
         return self._bridge.session.forecast(request, variant)
 
     def _show_reach(self, target: str) -> None:
-        """Draw why they differ: the target already reaches a shared volume, and has to wait for a LUN."""
+        """Draw why the forecasts differ: the target already reaches a shared volume, and has to wait for a LUN."""
         both = (NodeReach(self._owner, NodeRoute.DIRECT), NodeReach(target, NodeRoute.DIRECT))
         self.with_csv.show_reach(StorageReach(tr("Cluster Shared Volume"), both))
         only_owner = (

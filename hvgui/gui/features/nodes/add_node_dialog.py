@@ -95,7 +95,7 @@ class AddNodeJob(RequestJob):
         self._outcome = ""
         self._consequences: list[str] = []
         self._sent_verdict: Remark | None = None
-        """It's shown instead of the verdict on the result, until that has arrived."""
+        """The verdict when the job was sent. It's shown until the verdict on the result has arrived."""
 
     def prepare_for(self, draft: Draft) -> None:
         if isinstance(draft, ServerDraft):

@@ -60,7 +60,7 @@ class TotalStyle(msgspec.Struct, frozen=True):
     meaning: str
     min_top: float = 1.0
     inputs: tuple[Input, ...] = ()
-    """What it's made of, for the mark."""
+    """The inputs of the total, which decide whether it's marked as assumed."""
 
 
 class Total(enum.IntEnum):

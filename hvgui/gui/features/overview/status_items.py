@@ -66,7 +66,7 @@ class StatusItem(msgspec.Struct, frozen=True):
     aspect: Aspect | None = None
     """None: it is a finding."""
     needs_simulation: bool = False
-    """Whether it's only unknown until Health has simulated the failures."""
+    """Whether the item is only unknown until Health has simulated the failures."""
 
 
 def with_findings(

@@ -38,7 +38,7 @@ _ROW_PADDING = 14
 _ROOMY_LINES = 32
 """With less height than this for the cards, in lines of text, the graphs are one row from the start."""
 _ROOMY_NODE_LINES = 18
-"""The same on a node's page."""
+"""The height, in lines of text, below which the graphs on a node's page begin as one row."""
 
 
 class OverviewTab(PageGround):
@@ -63,8 +63,8 @@ class OverviewTab(PageGround):
         self._view = cluster_view
         self._needs_room = False
         self.color_chooser = ColorChooser(self)
+        """The tab's owner puts the chooser beside the titles of the tabs, where it takes no room from the cards."""
         self._troubles = TileTroubles()
-        """Its owner puts it beside the titles of the tabs, where it takes no room from the cards."""
         self._scroll = ScrollArea(self, scrolls_sideways=False)
         self.cards = LabCards(cluster_view, self._scroll)
         self._scroll.setWidget(self.cards)

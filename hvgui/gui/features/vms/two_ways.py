@@ -59,7 +59,7 @@ class MachineWay(NamedTuple):
 
     @property
     def spoken(self) -> str:
-        """All of it in words."""
+        """The title and all stations in words, for screen readers."""
         title = tr("{title}, used now", title=self.title) if self.is_present else self.title
         stations = ", ".join(f"{station.name} ({station.work})" for station in self.stations)
         sentences = [f"{title}: {stations}."]

@@ -60,7 +60,7 @@ class FeatureTable(PaintedChart):
         return "\n".join(lines)
 
     def _min_widths(self) -> list[int]:
-        """Return those of the names, and of each column."""
+        """Return the minimum widths of the names, and of each column."""
         of_names = (self._width_of(_listed(row.names, 1), row.purpose) for row in self.comparison.rows)
         of_columns = (self._width_of(*column) for column in self.comparison.columns)
         return [max(of_names, default=0), *of_columns]

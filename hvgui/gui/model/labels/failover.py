@@ -138,7 +138,7 @@ def failback_text(vm: VirtualMachine) -> str:
 
 
 def detection_range(settings: HeartbeatSettings, distance: Distance = Distance.SAME_SUBNET) -> str:
-    """Return how long it takes to detect a failed node: `5 s to 6 s`."""
+    """Return the time needed to detect a failed node: `5 s to 6 s`."""
     least = settings.detection_seconds(distance)
     most = least + settings.delay_seconds(distance)
     return tr("{least} to {most}", least=format_seconds(least), most=format_seconds(most))

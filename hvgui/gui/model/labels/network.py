@@ -40,7 +40,7 @@ def are_networks_assumed(cluster: Cluster) -> bool:
 
 
 def is_network_state_assumed(cluster: Cluster, link: Link | None = None) -> bool:
-    """Return whether it's only assumed that a link is up. No link: the networks."""
+    """Return whether a link is only assumed to be up. No link: the networks."""
     return are_networks_assumed(cluster) or source_of(cluster, Topic.NETWORK_STATES, link) is Source.FAILED
 
 

@@ -25,7 +25,7 @@ def is_count_known(cluster: Cluster, node: Node) -> bool:
 
 
 def is_layout_known(cluster: Cluster, node: Node) -> bool:
-    """Return whether its sockets, cores and threads were too, and with them whether it has SLAT."""
+    """Return whether a node's sockets, cores and threads are known, and with them whether it has SLAT."""
     if not is_imported(cluster):
         return True
     if not is_count_known(cluster, node) or node.processor.threads_per_core > _MAX_THREADS_PER_CORE:

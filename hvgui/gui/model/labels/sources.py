@@ -52,7 +52,7 @@ class SourceMark(NamedTuple):
 
     @property
     def opens(self) -> bool:
-        """Return whether it leads to a dialog. Only a lab's values can be corrected."""
+        """Return whether the mark leads to a dialog. Only a lab's values can be corrected."""
         if not is_simulated() and self.what is not Input.MIGRATION_SPEED:
             return False
         is_pool = any(ref.kind is Kind.POOL for ref in self.refs[:1])

@@ -18,14 +18,14 @@ class Look(msgspec.Struct, frozen=True, gc=False):
     """`Up, Cluster service not responding`."""
     icon: str
     state_rating: Rating | None
-    """That of the state alone. None: it's at rest on purpose, like a VM that is off."""
+    """The rating of the state alone. None: the object is at rest on purpose, like a VM that is off."""
     short_state: str = ""
     """Fewer words for the state, if there are any."""
     remark: str = ""
     """What the state doesn't tell: `No network`, `Not read`."""
     remark_rating: Rating = Rating.GOOD
     is_quiet: bool = False
-    """It isn't green while it's in order. Storage and networks are like that, so that their trouble stands out."""
+    """Whether the object isn't green while it's in order, as with storage and networks, so that trouble stands out."""
 
     @property
     def rating(self) -> Rating | None:

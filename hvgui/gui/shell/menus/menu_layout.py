@@ -52,7 +52,7 @@ class PageEntry(msgspec.Struct, frozen=True):
     explanation: str = ""
     """Replaces the command's."""
     needs_lab: bool = False
-    """Whether it's disabled on a followed cluster."""
+    """Whether the entry is disabled on a followed cluster."""
 
 
 LayoutEntry = str | Submenu | FirstOf | DuringJob | PageEntry

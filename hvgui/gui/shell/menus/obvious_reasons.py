@@ -7,7 +7,7 @@ from hvgui.gui.commands.command import EDIT_MENU, TIME_MENU, VIEW_MENU, Command,
 from hvgui.gui.commands.context import CommandContext
 
 _MENUS_OF_THE_WINDOW = (EDIT_MENU, VIEW_MENU, TIME_MENU)
-"""Their reasons are like "There is nothing to undo"."""
+"""The menus with reasons such as "There is nothing to undo"."""
 _NEED_A_RUNNING_VM = frozenset(
     {
         "vm.live-migrate-ask",

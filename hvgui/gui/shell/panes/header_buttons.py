@@ -18,7 +18,7 @@ class HeaderButton(NamedTuple):
     titles: tuple[str, ...]
     """Short titles, since the object's name is shown next to them."""
     goes_last: bool = False
-    """Whether it is hidden last in a narrow window."""
+    """Whether the button is hidden last in a narrow window."""
 
 
 def _button(command: str, title: str, *, goes_last: bool = False) -> HeaderButton:

@@ -155,7 +155,10 @@ class CommandButton(IconButton):
         enable_unless(self, availability.reason, tr(command.explanation) or title)
 
     def _is_draining(self, command: str) -> bool:
-        """Return whether it's the button of a running drain. As Resume, a second click would cancel that unasked."""
+        """Return whether the command belongs to a running drain.
+
+        As Resume, a second click would cancel that unasked.
+        """
         if command != "node.drain" or not self._context.has_lab:
             return False
         nodes = (self._context.cluster.nodes.get(ref.node) for ref in self._context.refs if ref.kind is Kind.NODE)

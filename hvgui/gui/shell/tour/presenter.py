@@ -22,7 +22,7 @@ from hvgui.gui.shell.tour.summary import TourSummary
 from hvgui.gui.style.translate import tr
 
 _PAST_SECONDS = 300
-"""They pass before each chapter, so that its graphs have a past."""
+"""The time that passes before each chapter, so that its graphs have a past."""
 
 
 class NextThing(NamedTuple):

@@ -164,7 +164,7 @@ class TourStage:
         return ""
 
     def _exported_path(self) -> str:
-        """It's empty if the export was canceled. Import then copies the selected VM itself."""
+        """Return the export's path, which is empty if it was canceled. Import then copies the selected VM itself."""
         if self._export_folder is None:
             return ""
         return str(next(Path(self._export_folder.name).glob("*"), ""))

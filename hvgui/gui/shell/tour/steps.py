@@ -36,7 +36,7 @@ class Exhibit:
     needs: tuple[Need, ...] = ()
     """What is only missing after a detour of the user, who is asked before it's put right."""
     is_wide: bool = False
-    """Whether its page needs the room of the tree on a small screen."""
+    """Whether the exhibit's page needs the room of the tree on a small screen."""
     past_seconds: int | None = None
     """The time that passes before it's shown. None: a few minutes at the start of a chapter, and otherwise none."""
     view: str = ""
@@ -67,7 +67,7 @@ class TourStep:
     """The speed of the clock until the step ends. 0: it stays as the user has set it."""
     note: Callable[[Cluster], str] | None = None
     is_telling: bool = False
-    """Whether it shows the chapter's idea best. The guide has its picture."""
+    """Whether the step shows the chapter's idea best. The guide has its picture."""
 
     @property
     def changes_lab(self) -> bool:

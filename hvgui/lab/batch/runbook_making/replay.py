@@ -108,9 +108,9 @@ class _ReplayedRequest(msgspec.Struct):
     pauses: NodeId | None = None
     """The node that it pauses, if that wasn't paused yet."""
     seconds_alone: float | None = None
-    """How long it takes by itself, if it overlapped with another request on its VM."""
+    """How long the request takes by itself, if it overlapped with another request on its VM."""
     guards_for_later: list[tuple[_ReplayedRequest, tuple[str, ...]]] = msgspec.field(default_factory=list)
-    """If it stops a VM: the later requests on the stopped VM, each with the guards that can run before that."""
+    """For a request that stops a VM: the later requests on that VM, each with the guards that can run beforehand."""
     needs: list[tuple[_ReplayedRequest, str]] = msgspec.field(default_factory=list)
     """The earlier requests that it depends on, each with the reason."""
     number: int = 0

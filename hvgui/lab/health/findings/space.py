@@ -71,7 +71,7 @@ _BACKUP_NAME = re.compile("backup|recovery", re.IGNORECASE)
 RISE_WARNING_DAYS = 180
 """A rise that hasn't ended is a warning if it would use up what is left in so many days."""
 RISE_DAYS = 730
-"""The same limit for a mere note."""
+"""A rise that hasn't ended gets a note if it would use up what is left in so many days."""
 _FIND_CAUSE = "Find out what is growing there, such as a checkpoint, a log or a copy job."
 _MAX_MOVES = 30
 _MERGE_MARGIN = 1.1
@@ -90,7 +90,7 @@ class _OldCheckpoints(NamedTuple):
     needed_bytes: int
     """The free space that merging needs."""
     place: StoragePlace
-    """That of the VM's largest changes."""
+    """The location of the VM's largest changes."""
 
     @property
     def requests(self) -> list[Request]:

@@ -23,7 +23,7 @@ class _HostCard(NamedTuple):
     key: Literal["memory", "drives", "restart"]
     question: str
     checked: str
-    """Its phrase under Checked or Not checked."""
+    """The card's phrase under Checked or Not checked."""
 
 
 _CARDS = {

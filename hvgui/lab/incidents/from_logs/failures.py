@@ -34,9 +34,9 @@ class LoggedVm:
     stop: LogEntry | None = None
     """The event since which it's off or saved. None: it runs, as far as is known."""
     started_ms: int = 0
-    """When it was last started or resumed. 0: that isn't in the logs."""
+    """When the VM was last started or resumed. 0: that isn't in the logs."""
     last_start_ms: int = 0
-    """When it was last started in all the logs, including those after the present entry."""
+    """When the VM was last started in all the logs, including those after the present entry."""
     read_on: str = ""
     """The node that had it when it was read as not running. Empty: it was running, or its state wasn't read."""
 
@@ -54,16 +54,16 @@ class LoggedInterruption:
     """Whether nothing has confirmed that presumption."""
     has_known_beginning: bool = True
     is_exact: bool = False
-    """Whether its length is measured, and not an estimate."""
+    """Whether the interruption's length is measured, and not an estimate."""
     recovery: VmRecovery = VmRecovery.WAITING
     ended_ms: int | None = None
     is_timed: bool = False
-    """Whether its beginning and its end are both known."""
+    """Whether the interruption's beginning and its end are both known."""
     came_back_on: str = ""
 
     @property
     def began_ms(self) -> int:
-        """Return when its first state began."""
+        """Return when the interruption's first state began."""
         return self.states[0].since_ms
 
 
@@ -101,7 +101,7 @@ class LoggedFailure:
     roles: list[LoggedInterruption] = field(default_factory=list)
     """The interruptions of its roles that aren't VMs."""
     left_ms: int | None = None
-    """When its Cluster service stopped in an orderly way."""
+    """When the node's Cluster service stopped in an orderly way."""
     cluster_stop: ClusterStop | None = None
     quarantine: LogEntry | None = None
     slack_ms: int = 0
@@ -110,13 +110,13 @@ class LoggedFailure:
     is_reported: bool = False
     """Whether the cluster has logged its loss. Otherwise, only the node tells of its stop."""
     is_orderly: bool = False
-    """Whether it was shut down, or its Cluster service was stopped cleanly."""
+    """Whether the node was shut down, or its Cluster service was stopped cleanly."""
     windows_ended: bool = False
-    """Whether its own log shows that Windows has ended, in any way."""
+    """Whether the node's own log shows that Windows has ended, in any way."""
     was_alive: bool = False
-    """Whether it kept running outside the cluster, for example because it was cut off."""
+    """Whether the node kept running outside the cluster, for example because it was cut off."""
     is_effect: bool = False
-    """Whether it only lost quorum because other nodes had ended."""
+    """Whether the node only lost quorum because other nodes had ended."""
     lost_quorum: bool = False
     """Whether the whole cluster lost quorum."""
     names_its_vms: bool = False
@@ -135,7 +135,7 @@ class LoggedFailure:
         return max(entry.time_ms for entry in (self.first_signs[-1], *self.evidence[-1:]))
 
     def last_sign_before_ms(self, time_ms: int) -> int:
-        """Return when it was last noticed up to a moment."""
+        """Return when the failure was last noticed up to a moment."""
         count = bisect_right(self.first_signs, time_ms, key=BY_TIME)
         return self.first_signs[max(0, count - 1)].time_ms
 
@@ -154,7 +154,7 @@ class LoggedFailure:
             self.states.append(LoggedState(min(starts_ms), SpanState.DOWN))
 
     def lasts_until(self, time_ms: int) -> bool:
-        """Return whether it may have lasted until a moment, because no earlier end is known."""
+        """Return whether the failure may have lasted until a moment, because no earlier end is known."""
         return self.ended_ms is None or time_ms <= self.ended_ms
 
 

@@ -18,7 +18,7 @@ class Sign(enum.IntEnum):
     UNKNOWN_FORM = enum.auto()
     ROUTINE = enum.auto()
     CONTEXT = enum.auto()
-    """It's shown with an incident of its time, but nothing is concluded from it."""
+    """The event is shown with an incident of its time, but nothing is concluded from it."""
     ERROR_TEXT = enum.auto()
     """Like `CONTEXT`, with the text of any error in a field, in the node's language."""
     # Membership

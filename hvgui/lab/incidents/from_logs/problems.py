@@ -16,7 +16,10 @@ from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
 
 _SYMPTOMS = {Sign.MIGRATION_FAILED: Symptom.MIGRATION_FAILED, Sign.MERGE_FAILED: Symptom.MERGE_FAILED}
 _EFFECTS_OF_FAILED_NAME = (1195, 1196, 1206, 1207)
-"""Without its logon, a name can update neither DNS nor its computer object."""
+"""Events that follow from a failed network name.
+
+Without its logon, a name can update neither DNS nor its computer object.
+"""
 
 
 def failed_operations(logs: JoinedLogs, vms: LoggedVms) -> list[LoggedFailure]:

@@ -40,7 +40,7 @@ class LoggedRestart:
 
     @property
     def entries(self) -> list[LogEntry]:
-        """Return its events, oldest first."""
+        """Return the restart's events, oldest first."""
         return [entry for entry in (*self.requests, self.stop, *self.at_start.values()) if entry is not None]
 
     @property

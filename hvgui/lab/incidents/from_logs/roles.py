@@ -35,7 +35,7 @@ class _OpenRole:
     next_sign_by_ms: int
     """A later failure is a new one."""
     interruption: LoggedInterruption | None = None
-    """Only if it has failed with its node."""
+    """The role's interruption, only if it has failed with its node."""
 
 
 class RoleTracer:

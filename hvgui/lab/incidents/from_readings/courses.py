@@ -35,7 +35,7 @@ class ReadCourse:
     """The states of one object, from when it stopped being up until it was again."""
 
     began_earlier: bool = False
-    """Whether it began at an unknown moment before its first state, while the cluster wasn't followed."""
+    """Whether the course began at an unknown moment before its first state, while the cluster wasn't followed."""
     states: list[ReadState] = field(default_factory=list)
     ended_ns: int | None = None
 
@@ -96,27 +96,27 @@ class ReadVmStop(ReadCourse):
     last_running_ns: int | None = None
     """The last reading before it, which is long ago after a gap."""
     changed_ns: int = 0
-    """Since when it has been as in `last`."""
+    """Since when the VM has been as in `last`."""
     seen_states: set[VmState] = field(default_factory=set)
     absence: ReadPart | None = None
     """The absence of the node on which it ran, if that node has left the cluster."""
     stopped_first: bool = False
-    """Whether it had been stopped in an orderly way shortly before its node left."""
+    """Whether the VM had been stopped in an orderly way shortly before its node left."""
     stopped_without_cluster: bool = False
-    """Whether its node reported the stop while no node answered for the cluster."""
+    """Whether the VM's node reported the stop while no node answered for the cluster."""
     ended_earlier: bool = False
-    """Whether it ended at an unknown moment before `ended_ns`, while the cluster wasn't followed."""
+    """Whether the stop ended at an unknown moment before `ended_ns`, while the cluster wasn't followed."""
     is_gone: bool = False
     """Whether the VM is no longer on any node."""
 
     @property
     def has_failed(self) -> bool:
-        """Return whether it was in a state that no administrator asks for."""
+        """Return whether the VM was in a state that no administrator asks for."""
         return not self.seen_states.isdisjoint((VmState.CRITICAL, VmState.PAUSED_CRITICAL))
 
     @property
     def has_moved(self) -> bool:
-        """Return whether it's on another node than before."""
+        """Return whether the VM is on another node than before."""
         return self.last.node != self.before.node
 
 

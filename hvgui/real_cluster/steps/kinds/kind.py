@@ -72,12 +72,12 @@ class KindOfStep(abc.ABC, Generic[R]):
     is_forecast: bool = True
     waits_for_migrations: bool = False
     loses_something: bool = False
-    """Whether it needs the second permission."""
+    """Whether the step needs the second permission."""
 
     # Whether it may be sent
 
     def applies_to(self, request: R) -> bool:
-        """Return whether it's the kind for a request of its type."""
+        """Return whether this is the kind for a request of its type."""
         return True
 
     def vm_of(self, request: R, cluster: Cluster) -> VirtualMachine | None:
@@ -97,7 +97,7 @@ class KindOfStep(abc.ABC, Generic[R]):
         return set()
 
     def stops(self, goal: StepGoal, earlier: StepGoal) -> bool:
-        """Return whether it ends the work of an earlier step, and so needn't wait for that."""
+        """Return whether the step ends the work of an earlier step, and so needn't wait for that."""
         return False
 
     def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
@@ -143,7 +143,7 @@ class KindOfStep(abc.ABC, Generic[R]):
     # What the confirmation says
 
     def title(self, request: R, cluster: Cluster) -> str:
-        """Return its name in the confirmation and the recording."""
+        """Return the step's name in the confirmation and the recording."""
         return request.title(cluster)
 
     def outlook(self, request: R, trial: StepTrial) -> Remark | None:
@@ -209,7 +209,7 @@ class KindOfStep(abc.ABC, Generic[R]):
         return False
 
     def trusts_script_failure(self, goal: StepGoal, end: ScriptEnd) -> bool:
-        """Return whether its script's failure counts although a reading shows the goal.
+        """Return whether the step's script's failure counts although a reading shows the goal.
 
         Usually it doesn't, because an error can be that of a lost connection to work that has succeeded.
         """
@@ -223,7 +223,7 @@ class KindOfVmStep(KindOfStep[R]):
         return cluster.vms.get(getattr(request, "vm", VmId(-1)))
 
     def known_vm(self, request: R, cluster: Cluster) -> VirtualMachine:
-        """Return its VM. Raises LabError."""
+        """Return the step's VM. Raises LabError."""
         vm = self.vm_of(request, cluster)
         if vm is None:
             raise LabError("Nothing was sent, because the VM wasn't found in this cluster.")

@@ -75,11 +75,11 @@ class StepRow:
     settings: tuple[FactSubject, ...] = ()
     """The subjects that are compared between before and after the rehearsal."""
     merges: bool = False
-    """Whether it may delete checkpoints. It's then only done when their files have been merged."""
+    """Whether the step may delete checkpoints. It's then only done when their files have been merged."""
     restarts: bool = False
-    """Whether its only trace is that the uptime begins anew."""
+    """Whether the step's only trace is that the uptime begins anew."""
     reverts: bool = False
-    """Whether it gives the VM new disk files on top of a checkpoint."""
+    """Whether the step gives the VM new disk files on top of a checkpoint."""
 
     # Whether and how it's sent
     limits: Callable[[Any, Cluster, VirtualMachine], Iterable[Problem]] | None = None

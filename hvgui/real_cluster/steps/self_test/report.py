@@ -45,7 +45,7 @@ class StepResult:
     differences: tuple[Difference, ...] = ()
 
     def for_report(self) -> dict[str, object]:
-        """Return its entry in the report."""
+        """Return the step's entry in the report."""
         return {
             "title": self.step.title,
             "outcome": self.outcome.value,

@@ -70,7 +70,7 @@ def balancing_answer(story: BalancingStory, moves: Sequence[Event]) -> Brief:
 
 
 def answer_for_real_cluster(cluster: Cluster) -> Brief:
-    """Return what its settings say."""
+    """Return the answer that describes a real cluster's balancing settings."""
     outcome = tr("Readings don't tell who has moved a VM, or why.")
     if is_balancer_unread(cluster):
         return Brief(tr("The settings of the cluster's balancer weren't read"), outcome=outcome)

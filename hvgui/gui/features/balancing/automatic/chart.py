@@ -200,7 +200,7 @@ class BalancingChart(PaintedGraph):
                 painter.drawPolyline(points)
 
     def _paint_average(self, painter: QPainter, plot: QRectF) -> None:
-        """Its name stands below its rise to the limit."""
+        """Paint the line of the average load, with its name below its rise to the limit."""
         inks = self.inks
         seconds, shares = self.curves.average
         if np.isfinite(shares).sum() < 2:

@@ -31,7 +31,7 @@ class LoadCurves(NamedTuple):
     others: Column
     """By moment and node."""
     average: tuple[Column, Column]
-    """That of the first node, with its own moments."""
+    """The average load of the first node, with its own moments."""
     average_seconds: float
     limit: float
     stages: Sequence[BalancingStage]

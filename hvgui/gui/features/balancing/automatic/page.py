@@ -49,7 +49,7 @@ _VMS_PER_MS = 8
 
 
 class AutomaticBalancingPage(PageGround):
-    """It only asks the lab while it's visible."""
+    """The page on automatic balancing. It only asks the lab while it's visible."""
 
     def __init__(self, context: CommandContext, parent: QWidget) -> None:
         super().__init__(parent)

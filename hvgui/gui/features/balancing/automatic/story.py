@@ -31,7 +31,7 @@ class NodeLoad(NamedTuple):
 
     @property
     def is_too_high(self) -> bool:
-        """Whether it's above its limit."""
+        """Whether the load is above its limit."""
         return self.share > self.limit
 
 
@@ -61,7 +61,7 @@ class BalancingStory:
 
     @property
     def resource(self) -> WatchedResource:
-        """What it's about."""
+        """The resource that the story is about."""
         if self.tip is not None:
             return self.tip.resource
         if self.move is not None and self.move.cause is not None:

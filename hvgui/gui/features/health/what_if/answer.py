@@ -58,7 +58,7 @@ def badness_of(outcome: WhatIfOutcome) -> tuple[float, ...]:
 
 
 def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
-    """Return those of the overloaded nodes whose processors aren't the problem."""
+    """Return the overloaded nodes whose processors aren't the problem."""
     busy = outcome.nodes_short_of(Aspect.PROCESSORS)
     if outcome.verdict and (overload := outcome.verdict.reason(ReasonCode.OVERLOADED, ReasonCode.PROCESSORS_SHORT)):
         busy.update(overload.nodes)

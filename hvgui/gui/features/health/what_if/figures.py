@@ -80,7 +80,7 @@ def _harm(outcome: WhatIfOutcome, rating: Rating) -> Iterator[Figure]:
 
 
 def _course(outcome: WhatIfOutcome) -> Iterator[Figure]:
-    """Yield how long it takes, and how many VMs end up elsewhere."""
+    """Yield how long the case takes, and how many VMs end up elsewhere."""
     back_count = outcome.back_count
     if back_count and outcome.case.kind is WhatIfKind.DRAIN:
         yield whole_time(outcome.seconds, outcome.time_range)

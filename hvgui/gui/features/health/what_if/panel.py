@@ -114,7 +114,7 @@ class WhatIfPanel(ScrollArea):
 
     @property
     def tab_stops(self) -> list[QWidget]:
-        """Its controls in the order of the Tab key."""
+        """The panel's controls in the order of the Tab key."""
         pictures = (self.picture.nodes.cards, self.picture.list)
         links = (self.answer.remarks.more, self.picture.switch, *self.answer.details.links)
         return [*self.controls.tab_stops, self.next_step, *pictures, *links]

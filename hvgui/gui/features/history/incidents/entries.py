@@ -65,7 +65,7 @@ class HappenedEntry(NamedTuple):
 
     @property
     def is_new_outage(self) -> bool:
-        """Whether it's an outage that the user hasn't seen yet."""
+        """Whether the entry is an outage that the user hasn't seen yet."""
         return self.is_new and self.account is not None and self.account.kind is IncidentKind.OUTAGE
 
     @property
@@ -80,7 +80,7 @@ class HappenedEntry(NamedTuple):
         return key == self.key
 
     def evidence(self, moment: MomentText) -> Sequence[IncidentEvidence]:
-        """Return its evidence, with repeats as one line."""
+        """Return the entry's evidence, with repeats as one line."""
         if isinstance(self.subject, IncidentSeries):
             return self.subject.evidence(moment)
         return condensed(self.unplaced, moment)[::-1]

@@ -89,7 +89,7 @@ def _before(job: MigrateJob) -> Brief:
 
 
 def _problems(job: MigrateJob) -> Iterator[Problem]:
-    """Yield those of the VMs that can't migrate first, so that the limit on remarks never hides a refusal."""
+    """Yield the draft's problems, first of VMs that can't migrate, so that the limit on remarks hides no refusal."""
     plans = [plan for plan in job.draft.troubled_plans if not (plan.is_there and job.is_for_several)]
     # An unknown processor is reported once for each pair of nodes, or its copies would crowd out the graph.
     doubted = (plan for plan in plans if any(problem.code == _PROCESSOR_UNKNOWN for problem in plan.problems))

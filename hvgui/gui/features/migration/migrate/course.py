@@ -31,7 +31,7 @@ class MigrationCourse:
     ahead: MigrationSeries | None
     """The forecast, moved to the moment of the request."""
     shift_seconds: float
-    """How far it was moved."""
+    """How far the forecast was moved."""
     sent_while_skipping: Line
     """What the source node sent while the lab skipped ahead, according to previews that came true."""
 
@@ -131,7 +131,7 @@ def _line_of(preview: Preview | None, metric: Metric) -> Line:
 
 
 def _is_same(task: Task | None, other: Task | None) -> bool:
-    """Return whether they are one task. Its number alone may belong to another one on another branch."""
+    """Return whether two records are of one task. Its number alone may belong to another one on another branch."""
     if task is None or other is None:
         return False
     return task.id == other.id and task.asked_ns == other.asked_ns

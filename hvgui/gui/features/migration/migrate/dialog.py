@@ -251,7 +251,10 @@ class MigrateDialog(JobDialog[MigrateJob]):
             self._draw_nothing()
 
     def _draw_overview(self, overview: MovesView, moves: list[VmMove]) -> bool:
-        """Return whether it's shown. It makes way for the graphs of one VM, and for why that one can't migrate."""
+        """Draw the overview of all moves, and return whether it's shown.
+
+        It makes way for the graphs of one VM, and for why that one can't migrate.
+        """
         job = self.job
         is_drafting = job.phase is JobPhase.DRAFTING
         is_refused = is_drafting and job.draft.is_blocked(job.shown_vm) and not job.draft.plans[job.shown_vm].is_there

@@ -66,7 +66,7 @@ class MigrationGraphs(MigrationCharts):
         self._courses = CourseBuilder(bridge)
         self._past_share = _PAST_SHARE_IF_REOPENED
         self.steps: tuple[ListedStep, ...] = ()
-        """Those of the scene that was drawn last."""
+        """The steps of the scene that was drawn last."""
 
     def _draw_revealed(self) -> None:
         if self._drawn is not None and self._drawn[0].scene.source in self._bridge.cluster.nodes:
@@ -133,7 +133,7 @@ class MigrationGraphs(MigrationCharts):
         self._draw_other_graphs(course, span)
 
     def _draw_other_graphs(self, course: MigrationCourse, span: TimeSpan) -> None:
-        """They are mostly hidden, and then aren't worked out for each frame."""
+        """Draw the graphs of the network and the buffer, unless both are hidden, as they mostly are."""
         scene = course.scene
         if self.network.isHidden() and self.buffer.isHidden():
             return

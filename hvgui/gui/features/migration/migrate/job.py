@@ -82,7 +82,7 @@ class MigrateJob(Job[MigrateDraft]):
 
     @property
     def is_for_several(self) -> bool:
-        """Whether it migrates more than one VM."""
+        """Whether the job migrates more than one VM."""
         return len(self.vms) > 1
 
     @property
@@ -222,7 +222,7 @@ class MigrateJob(Job[MigrateDraft]):
         self._ask_for_remedy()
 
     def _ask_for_remedy(self) -> None:
-        """It waits for the forecast that says that clients will notice, so it never delays that."""
+        """Ask for a remedy only after a forecast says that clients will notice, so that it never delays that."""
         will_be_noticed = any(map(is_noticed, self.expected_tasks.values()))
         if self.phase is JobPhase.DRAFTING and self.wants_forecasts and will_be_noticed:
             self.remedies.ask(self.draft.requests)

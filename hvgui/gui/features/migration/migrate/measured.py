@@ -48,7 +48,7 @@ class MeasuredMigration:
         self.is_over = self.task.state.has_ended or self.outcome.state is not None
         self.start_seconds = in_seconds(self.task.asked_ns)
         self.seconds = max(0.0, now_seconds - self.start_seconds)
-        """How long it took, or has taken so far."""
+        """How long the migration took, or has taken so far."""
         self.is_source_silent = not self.is_over and self._has_silent_source(cluster)
         self.expected_seconds: float | None = None
         if self.is_over:
@@ -68,7 +68,7 @@ class MeasuredMigration:
 
     @property
     def has_passes(self) -> bool:
-        """Whether its passes were measured, or may still be."""
+        """Whether the migration's passes were measured, or may still be."""
         due_seconds = _COUNTERS_DUE_SECONDS
         if self.forecast is not None:
             due_seconds += self.forecast.setup_seconds

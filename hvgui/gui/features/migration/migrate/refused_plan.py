@@ -12,7 +12,7 @@ from hvgui.requests.core.problems import blockers
 
 
 def refusal_of(cluster: Cluster, choices: MigrationChoices, plan: PlannedMigration) -> RefusedRequest | None:
-    """Return that of the target or, if there is none, that of the node with the fewest obstacles."""
+    """Return the refusal of the target or, if there is none, that of the node with the fewest obstacles."""
     if plan.request is not None:
         return first_refused(Draft(checks=(CheckedRequest(plan.request, plan.problems),)))
     if plan.vm not in cluster.vms:

@@ -43,7 +43,7 @@ def _draw_table(table: FeatureTable, form: CompatibilityForm) -> None:
 
 
 class CompatibilityForm(JobForm):
-    """It has no fields. It checks all three steps, so that a VM isn't shut down if it couldn't start again."""
+    """A form without fields. It checks all three steps, so that a VM isn't shut down if it couldn't start again."""
 
     def __init__(self, context: CommandContext, vm: VmId) -> None:
         self.vm = vm

@@ -22,7 +22,7 @@ from hvgui.requests.core.request import vm_name
 
 
 class CompatibilityJob(RequestJob):
-    """Its three parts are the shutdown, the change and the start."""
+    """Changes a VM's processor compatibility in three parts: the shutdown, the change and the start."""
 
     send_text = "&Restart"
     cancel_text = "Ca&ncel the change"

@@ -17,7 +17,7 @@ class SwitchStage(enum.Enum):
     """What the switch knows about a VM."""
 
     RESTING = enum.auto()
-    """It has the right port, and no migration has led there."""
+    """The switch has the right port, and no migration has led there."""
     COPYING = enum.auto()
     """The VM still runs at the old port."""
     PAUSED = enum.auto()

@@ -54,7 +54,7 @@ class CreateLabDialog(FormDialog):
         super().__init__(page, parent)
         self.setObjectName("create lab")
         self.preview: LabPreview | None = None
-        """That of the plan in the form, once it's known."""
+        """The preview of the plan in the form, once it's known."""
         self._creates_when_validated = False
         self.form = LabForm(page)
         page.column.insertWidget(0, self.form)

@@ -117,7 +117,10 @@ def _lead(forecast: MaintenanceForecast, harm: Harm, cluster: Cluster) -> Brief:
 
 
 def _without_harm(forecast: MaintenanceForecast, cluster: Cluster) -> Brief:
-    """It's only green once all runs are made, and on values that were read."""
+    """Return the answer for a night that harms no VM.
+
+    It's only green once all runs are made, and on values that were read.
+    """
     if forecast.answer != "yes" or Stage.RISKS not in forecast.stages:
         return Brief(tr("No VM is interrupted in the first run"), outcome=_why_not_certain(forecast))
     if rests_on_stand_in(cluster, None, *MIGRATION_TIMES):

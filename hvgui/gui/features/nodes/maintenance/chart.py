@@ -57,7 +57,7 @@ class MaintenanceChart(SpotChart):
 
     @property
     def has_forecast(self) -> bool:
-        """Whether it was given a night to draw."""
+        """Whether the chart was given a night to draw."""
         return self._forecast is not None
 
     def show_comparison(self, comparison: NightComparison) -> None:

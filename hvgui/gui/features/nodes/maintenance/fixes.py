@@ -42,7 +42,7 @@ class LabFix:
 
     @property
     def effect(self) -> str:
-        """What it does."""
+        """What the fix does."""
         return tr("{advice} This changes the lab, and the night is planned again.", advice=self.fix.advice)
 
 

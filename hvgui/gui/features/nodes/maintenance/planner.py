@@ -45,7 +45,7 @@ class NightPlanner(QObject):
         self.planning: PlanInProgress | None = None
         """The background work for the present choices and the present lab, also after it has ended."""
         self.forecast: MaintenanceForecast | None = None
-        """Its result so far."""
+        """The result of `planning` so far."""
         self.unfinished: MaintenanceForecast | None = None
         """What the chart shows until there is a forecast: an estimate, or the nodes that were simulated so far."""
         self.is_canceled = False

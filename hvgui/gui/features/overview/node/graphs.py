@@ -34,7 +34,7 @@ class _GraphedLoad(NamedTuple):
     title: str
     quantity: Quantity
     inputs: tuple[Input, ...]
-    """What it's made of. If one of them is made up, the graph stays empty."""
+    """The inputs of the load. If one of them is made up, the graph stays empty."""
     tooltip: str
 
 

@@ -41,7 +41,7 @@ class StorageRow(NamedTuple):
 
     name: str
     text: str
-    """Its free space, or what is wrong."""
+    """The place's free space, or what is wrong."""
     used_share: float | None = None
     """None: it isn't known."""
     tone: Tone | None = None

@@ -82,7 +82,7 @@ class MoveStorageJob(RequestJob):
         self.source = source
         self.moves: list[MoveStorage] = []
         self.moved = moved_bytes(self.cluster, ())
-        """As it was before they began."""
+        """The bytes to move, as they were before the moves began."""
 
     def prepare_for(self, draft: Draft) -> None:
         wanted = [move for move in draft.wanted if isinstance(move, MoveStorage)]
@@ -127,7 +127,7 @@ class MoveStorageJob(RequestJob):
 
     @property
     def _places(self) -> list[StoragePlace]:
-        """Where it writes and reads."""
+        """Where the job writes and reads."""
         return [*self.targets, *self.moved.leaving]
 
     @property

@@ -81,7 +81,7 @@ class AddDrivesForm(JobForm):
 
 
 class ReplaceForm(JobForm):
-    """It has no fields, because a new drive is like the old one."""
+    """The form for replacing a drive. It has no fields, because a new drive is like the old one."""
 
     depends_on_vms = False
 

@@ -39,7 +39,7 @@ _COPYING = ("repair-volume", "rebalance-pool")
 
 
 class DrivesJob(RequestJob):
-    """It also shows a repair or a rebalance that the pool has begun by itself."""
+    """A job on the pool's drives. It also shows a repair or a rebalance that the pool has begun by itself."""
 
     operation_requests = ("add-drives", "replace-drive", *_COPYING)
     send_text = "&Add drives"

@@ -33,7 +33,7 @@ from hvgui.requests.vms.snapshots import (
 
 
 class _ApplyDialog(RequestDialog):
-    """It has no graph, unless it saves memory."""
+    """The dialog that applies a checkpoint. It has no graph, unless it saves memory."""
 
     fits_contents = True
 

@@ -194,7 +194,7 @@ class FileRow:
 
     disk: VirtualDisk
     snapshot: int
-    """Its checkpoint, or NOW for the VM's current file."""
+    """The file's checkpoint, or NOW for the VM's current file."""
     frees: int | None
     """Space that is freed by deleting its checkpoint, or by merging if it was already deleted. None if several files
     depend on it, or if it has no checkpoint."""

@@ -21,7 +21,7 @@ from hvgui.gui.style.translate import tr
 _DAY_SECONDS = 86_400.0
 _DAYS = 7.0
 _DAILY_SHARES = (0.01, 0.1)
-"""How much of its data a quiet and a busy VM might change in a day. These are our own examples."""
+"""The share of its data that a quiet and a busy VM might change in a day. These are our own examples."""
 _MAX_LIMIT_FACTOR = 4.0
 """The volume's end stays out of view if it's so many times higher than the band, which would become flat."""
 

@@ -305,7 +305,7 @@ class ApplyCheckpointJob(CheckpointJob):
     send_text = "&Apply"
     again_text = "&Apply another"
     is_revert = False
-    """Whether it was opened as Revert, which returns to the VM's current checkpoint."""
+    """Whether the job was opened as Revert, which returns to the VM's current checkpoint."""
 
     @property
     def verb(self) -> str:

@@ -72,7 +72,7 @@ class ExportDraft(Draft):
 
     @cached_property
     def needed_bytes(self) -> int:
-        """What they take on the disk."""
+        """The space that the exports take on the disk."""
         if self.real_bytes is not None:
             return self.real_bytes
         return sum(plan.needed_bytes(has_holes=self.has_holes) for plan in self.plans)

@@ -83,7 +83,7 @@ class ExportJob(RequestJob):
 
     @property
     def plan(self) -> ExportDraft:
-        """Its draft, or an empty one while the form has nothing to export."""
+        """The job's draft, or an empty one while the form has nothing to export."""
         if isinstance(self.draft, ExportDraft):
             return self.draft
         return ExportDraft()
@@ -297,7 +297,7 @@ class ExportJob(RequestJob):
 
     @property
     def time_range(self) -> TimeRange | None:
-        """That of the real export, which no forecast has: in a lab, the files go to this computer."""
+        """The time range of the real export, which no forecast has: in a lab, the files go to this computer."""
         vms = [plan.vm for plan in self.plan.plans if plan.disks]
         if self.phase is not JobPhase.DRAFTING or any(has_unbounded_files(self.cluster, vm) for vm in vms):
             return None

@@ -47,7 +47,7 @@ class ExportResults:
     folders: dict[VmId, Path] = field(default_factory=dict)
     """The folders of the exports that are complete."""
     canceled: set[VmId] = field(default_factory=set)
-    """Those of the failed ones that the user has stopped."""
+    """The VMs among the failed ones whose export the user has stopped."""
 
 
 def planned_export(

@@ -104,7 +104,7 @@ class NewVmJob(RequestJob):
 
     @property
     def place(self) -> StoragePlace | None:
-        """Where its disk is."""
+        """Where the new VM's disk is."""
         if self.vm is None or not self.vm.disks:
             return None
         return StoragePlace.of(self.cluster, self.vm.disks[0])

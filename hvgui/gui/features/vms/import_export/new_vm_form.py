@@ -83,7 +83,7 @@ class NewVmForm(JobForm):
         yield from self._make_fields(self.cluster)
         yield
         self.targets = TargetList()
-        """It stands in the picture, above the memory of the selected node."""
+        """The list of nodes. It stands in the picture, above the memory of the selected node."""
         rare_fields = (self.system, self.generation, self.is_fixed, self.disc, self.network, self.then_start)
         self.more = Section(tr("More options"), "new vm more", rare_fields)
         rows = (

@@ -56,10 +56,10 @@ class IdRow(NamedTuple):
     caption: str
     old: str
     new: str
-    """While it's `COMING`, the value that is planned."""
+    """The copy's ID. While it's `COMING`, the value that is planned."""
     change: IdChange
     moment: str = ""
-    """When it changes, in words."""
+    """When the ID changes, in words."""
 
     @property
     def old_text(self) -> str:
@@ -135,7 +135,7 @@ class ShownCopy:
         self.vm = self._find_copy()
         """As the cluster has it now. None before it's registered, and once it's gone."""
         self.original = self._find_original()
-        """Likewise. None for an export too."""
+        """The original as the cluster has it now. None once it's gone, and for an export."""
 
     def pair(self) -> CardPair:
         """Return what the cards show."""
@@ -187,7 +187,7 @@ class ShownCopy:
 
     @property
     def is_copying(self) -> bool:
-        """Whether its files are being written."""
+        """Whether the copy's files are being written."""
         if self._new is None or self._is_before_the_job:
             return False
         task = self._new.part.task
@@ -197,7 +197,7 @@ class ShownCopy:
 
     @property
     def is_being_generalized(self) -> bool:
-        """Whether its guest is in the start that gives it an identity."""
+        """Whether the copy's guest is in the start that gives it an identity."""
         if self.vm is None or self.vm.state is not VmState.STARTING:
             return False
         return self._gets_own_guest and not self._has_booted

@@ -172,14 +172,14 @@ class ImportedVm:
     part: JobPart
     name: str
     record: VirtualMachine | None = None
-    """As it was planned, and then as it arrived. None for a VM of an old task that is no longer in the cluster."""
+    """The VM as planned, and then as it arrived. None for a VM of an old task that is no longer in the cluster."""
     is_to_start: bool = False
     start: Task | None = None
     why_not_started: str = ""
 
     @property
     def phase(self) -> JobPhase:
-        """That of its copying, and then that of its start."""
+        """The phase of the VM's copying, and then that of its start."""
         if self.why_not_started:
             return JobPhase.FAILED
         if self.start is not None:
@@ -233,12 +233,15 @@ class ImportJob(Job[ImportDraft]):
 
     @property
     def is_real_copy(self) -> bool:
-        """Whether it exports and imports a VM of a followed cluster."""
+        """Whether the job exports and imports a VM of a followed cluster."""
         return not self.backend.is_simulated and bool(self.draft.plan.cloned_vms)
 
     @property
     def origin(self) -> ImportOrigin | None:
-        """What its first task says about the original. A job that was made from a task has no plan to tell that."""
+        """What the job's first task says about the original.
+
+        A job that was made from a task has no plan to tell that.
+        """
         if self.parts and self.parts[0].task is not None:
             return self.parts[0].task.origin
         return None

@@ -78,7 +78,10 @@ class CopyChoices:
 
     @property
     def start_action(self) -> StartAction | None:
-        """That of a VM's copy. One that could be made as a real step is rehearsed and copied as that step makes it."""
+        """The automatic start action of a VM's copy.
+
+        A copy that could be made as a real step is rehearsed and copied as that step makes it.
+        """
         is_put_into_service = self.generalised or self.connect_anyway or self.then_start
         if self.is_followed and not is_put_into_service:
             return StartAction.NOTHING

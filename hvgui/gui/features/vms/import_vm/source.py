@@ -273,7 +273,7 @@ class SourceField(QWidget):
 
     @property
     def is_reading(self) -> bool:
-        """Whether it isn't known yet what the text stands for."""
+        """Whether the entered text is still being typed or looked up."""
         return self._typing.isActive() or self._reader.is_busy
 
     @property

@@ -27,7 +27,7 @@ from hvgui.lab.forecasts.preview import BytesLeft, NewVmMemory
 
 
 def import_views(job: ImportJob, change: SpaceChange) -> list[GraphView]:
-    """Return those of any copy, in which the traffic gets a view of its own. It has the same shape as the wait."""
+    """Return the views of any copy, in which the traffic gets a view of its own. It has the same shape as the wait."""
     size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
     views = []
     for view in copy_views(job, job.place, size_bytes, change):

@@ -32,7 +32,7 @@ class ConditionControl(QWidget):
         super().__init__(parent)
         self._sentence = ""
         self._unit = ""
-        """That of the value which was shown last. A number that is typed without a unit has it too."""
+        """The unit of the value that was shown last. A number that is typed without a unit has it too."""
         self._shown_value = track.value
         self.error = ""
         """Why the text in the field is no value."""

@@ -33,7 +33,7 @@ _TIPS = {
 
 
 class TrackSlider(QSlider):
-    """Its positions are the stops of a `Track`. Stretches in which clients notice are hatched as well as amber."""
+    """A slider over the stops of a `Track`. Stretches in which clients notice are hatched as well as amber."""
 
     stop_chosen = Signal(object)
     """Emitted with the value of the stop to which the user has moved it."""

@@ -67,12 +67,12 @@ class DiskEntry(msgspec.Struct, frozen=True):
 
     @property
     def is_new(self) -> bool:
-        """Whether its files have to be created."""
+        """Whether the entry's files have to be created."""
         return self.source is DiskSource.NEW
 
     @property
     def has_parent(self) -> bool:
-        """Whether it's a new differencing disk."""
+        """Whether the entry is a new differencing disk."""
         return self.is_new and self.kind is DiskKind.DIFFERENCING
 
     @property
@@ -118,7 +118,7 @@ class DiskEntry(msgspec.Struct, frozen=True):
         return any(file.key == self.file for file in blank_files)
 
     def title(self, cluster: Cluster) -> str:
-        """Return its line in the list of several disks."""
+        """Return the entry's line in the list of several disks."""
         if self.source is DiskSource.EXISTING and self.file is not None:
             return self.file[1].rpartition("\\")[2]
         if self.source is DiskSource.WHOLE_LUN and self.lun in cluster.luns:

@@ -28,7 +28,10 @@ class AddDiskGraphs(QWidget):
         self.slots = SlotCards(self)
         self.graph = JobGraph(job, self)
         self.guest = GuestCard(self)
-        """It takes the place of the graphs if none has anything to show."""
+        """The card with the guest's view of the disks.
+
+        It takes the place of the graphs if none has anything to show.
+        """
         why = tr("There is no graph, because the load and the free space weren't read.")
         self._why_no_graph = WrappedLabel(why, self, tone=Ink.MUTED)
         self.setLayout(vbox(self.slots, self.guest, self._why_no_graph, (self.graph, 1), margins=0, spacing=10))

@@ -100,7 +100,7 @@ def _whole(text: str, look: PartLook, done_share: float = 0.0) -> list[BarPart]:
 
 
 def _letters(job: AddDiskJob, seen: GuestDisk) -> str:
-    """Those of a real guest aren't known."""
+    """Return a disk's drive letters in the guest. Those of a real guest aren't known."""
     if is_imported(job.cluster):
         return ""
     return drive_letters(job.vm, [seen])

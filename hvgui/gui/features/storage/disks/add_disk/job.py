@@ -36,7 +36,7 @@ class AddDiskDraft(Draft):
     """What the form asks for."""
 
     added: AddedDisks = NO_ADDED_DISKS
-    """As far as it can be worked out, even if the request is refused."""
+    """The disks to add, as far as they can be worked out, even if the request is refused."""
     place: StoragePlace | None = None
     """The one that is selected in the form."""
 
@@ -90,7 +90,7 @@ class AddDiskJob(Job[AddDiskDraft]):
 
     @property
     def added(self) -> AddedDisks:
-        """What it adds. That's empty for somebody else's job on a real cluster, whose readings don't tell."""
+        """What the job adds. That's empty for somebody else's job on a real cluster, whose readings don't tell."""
         if self.task is not None and self.task.added_disks is not None:
             return self.task.added_disks
         return self.draft.added
@@ -102,12 +102,12 @@ class AddDiskJob(Job[AddDiskDraft]):
 
     @property
     def has_added_nothing(self) -> bool:
-        """Whether it has ended without attaching the disks."""
+        """Whether the job has ended without attaching the disks."""
         return self.phase.is_over and not self.is_attached
 
     @property
     def new_slots(self) -> frozenset[Slot]:
-        """Where its disks are, or will be."""
+        """Where the job's disks are, or will be."""
         if self.has_added_nothing:
             return frozenset()
         return self.added.slots

@@ -44,7 +44,7 @@ def dialog_of_job(job: ExpandDiskJob, context: CommandContext, slot: Slot | None
 
 
 class ExpandDiskDialog(RequestDialog):
-    """Its picture is the disk as the guest sees it. What it gains is dashed until it's written."""
+    """The Expand disk dialog. It shows the disk as the guest sees it, and the new part is dashed until it's written."""
 
     fits_contents = True
 

@@ -50,7 +50,7 @@ class ExpandDiskJob(RequestJob):
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
         self.request: ExpandDisk | None = None
-        """It may be refused. None for a job that was made from its task."""
+        """The request, which may be refused. None for a job that was made from its task."""
         self.old_disk: VirtualDisk | None = None
         self.more_bytes = 0
         self.is_size_assumed = False
