@@ -7,7 +7,8 @@ import msgspec
 POOL_AT_RISK = "pool-at-risk"
 NODE_NEEDED = "node-needed"
 """The kind of the finding that no other node may fail while one is away."""
-_WORST_FIRST = ("critical", "warning", "info")
+_SEVERITY_RANKS = {"info": 1, "warning": 2, "critical": 3}
+"""A rank for each value of `HealthSeverity`, which records can't import. The more serious one is greater."""
 
 
 class AcceptedRisk(msgspec.Struct, frozen=True, gc=False):
@@ -27,18 +28,38 @@ class AcceptedRisks(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def of(self, key: str) -> AcceptedRisk | None:
         """Return the accepted risk with this key, if there is one."""
-        accepted = next((risk for risk in self.risks if risk.key == key), None)
-        if accepted is not None:
-            return accepted
-        # Until 0.6, these were part of the finding on the state of their node or pool, and made that critical.
-        kind, _, name = key.partition(":")
-        former_key = {NODE_NEEDED: f"node:{name}", POOL_AT_RISK: "pool:degraded"}.get(kind)
-        former = self.of(former_key) if former_key else None
-        if former is not None and former.severity == _WORST_FIRST[0]:
-            return former
-        return None
+        return self._stored(key) or self._accepted_under_former_key(key)
 
     def covers(self, key: str, severity: str) -> bool:
         """Return whether a finding was accepted, and hasn't become more serious since."""
+        return self.note_for(key, severity) is not None
+
+    def note_for(self, key: str, severity: str) -> str | None:
+        """Return the note with which a finding was accepted. None: it wasn't, or it has become more serious since."""
         risk = self.of(key)
-        return risk is not None and risk.severity in _WORST_FIRST[: _WORST_FIRST.index(severity) + 1]
+        if risk is None:
+            return None
+        # A damaged file may have any word here, and that must not hide a finding.
+        accepted_rank = _SEVERITY_RANKS.get(risk.severity, 0)
+        if _SEVERITY_RANKS[severity] > accepted_rank:
+            return None
+        return risk.note
+
+    def _stored(self, key: str) -> AcceptedRisk | None:
+        return next((risk for risk in self.risks if risk.key == key), None)
+
+    def _accepted_under_former_key(self, key: str) -> AcceptedRisk | None:
+        """Return the risk of an older lab that includes a finding which had no key of its own then.
+
+        Until 0.6, two findings were part of that on the state of their node or pool, and made it critical.
+        """
+        kind, _, name = key.partition(":")
+        if kind == NODE_NEEDED:
+            former = self._stored(f"node:{name}")
+        elif kind == POOL_AT_RISK:
+            former = self._stored("pool:degraded")
+        else:
+            return None
+        if former is None or former.severity != "critical":
+            return None
+        return former

@@ -215,8 +215,8 @@ def renewed(shown: HealthReport, before: HealthReport, now: HealthReport, risks:
     findings: list[HealthFinding] = []
     for finding in shown.findings:
         if finding.key not in old and finding.key not in new:
-            risk = risks.of(finding.key)
-            findings.append(replace(finding, accepted=None if risk is None else risk.note))
+            note = risks.note_for(finding.key, finding.severity.value)
+            findings.append(replace(finding, accepted=note))
         elif finding.key in new and old.get(finding.key) == new[finding.key]:
             findings.append(finding)
         elif finding.key in new:

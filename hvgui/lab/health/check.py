@@ -299,9 +299,7 @@ def _build_report(
     lacking = only_in_lab(cluster, findings, real)
     summary, new_keys = compare_readings(cluster.readings, since, real or findings)
     for row, finding in enumerate(findings):
-        risk = cluster.accepted_risks.of(finding.key)
-        is_accepted = cluster.accepted_risks.covers(finding.key, finding.severity.value)
-        note = risk.note if risk and is_accepted else None
+        note = cluster.accepted_risks.note_for(finding.key, finding.severity.value)
         findings[row] = replace(finding, accepted=note, is_new=finding.key in new_keys)
     checked, not_checked = coverage(evidence)
     return HealthReport(

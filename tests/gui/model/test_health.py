@@ -36,6 +36,12 @@ def test_a_first_look_changes_only_what_differs_from_the_look_before() -> None:
     ]
 
 
+def test_simulated_finding_that_got_worse_stays_open_after_a_first_look() -> None:
+    risks = AcceptedRisks((AcceptedRisk("simulated", "fine", HealthSeverity.INFO.value),))
+    (finding,) = renewed(_report(simulated="exact"), _report(), _report(), risks).findings
+    assert not finding.is_accepted
+
+
 def test_the_complete_check_runs_only_on_screen_and_its_failure_is_told(
     qtbot: QtBot, office_bridge: Bridge, monkeypatch: pytest.MonkeyPatch
 ) -> None:

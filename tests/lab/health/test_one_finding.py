@@ -189,6 +189,15 @@ def test_risk_that_was_accepted_for_a_paused_node_keeps_its_reach(severity: str,
         assert AcceptRisk(f"node-needed:{name}", accepted=False).risks_after(cluster.accepted_risks).risks == ()
 
 
+@pytest.mark.parametrize(("accepted_as", "is_open"), [("info", True), ("warning", False)])
+def test_accepted_finding_is_listed_again_when_it_is_worse(accepted_as: str, is_open: bool) -> None:
+    cluster = _needed_node_paused()
+    key = f"node:{cluster.nodes[NodeId(1)].name.casefold()}"
+    cluster.put(AcceptedRisks((AcceptedRisk(key, severity=accepted_as),)))
+    open_keys = [finding.key for finding in first_look(cluster).open_findings]
+    assert (key in open_keys) == is_open
+
+
 def test_accepted_cut_link_keeps_its_key() -> None:
     cluster = imported(spoiled())
     link = next(iter(cluster.links.values()))
