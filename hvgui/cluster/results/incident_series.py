@@ -21,6 +21,7 @@ from hvgui.cluster.results.incident_text import (
     incident_rating,
     incident_sentence,
     incident_title,
+    last_repeat_sentence,
     plain_title,
 )
 from hvgui.cluster.results.rating import Rating, worst_rating
@@ -42,7 +43,7 @@ class IncidentSeries(NamedTuple):
 
     @property
     def key(self) -> str:
-        """Return a key that stays the same while it grows."""
+        """Return a key that stays the same while the series grows."""
         return self.incidents[0].key
 
     @property
@@ -51,7 +52,7 @@ class IncidentSeries(NamedTuple):
         return self.incidents[-1]
 
     @property
-    def _last_time(self) -> IncidentAccount:
+    def _last_occurrence(self) -> IncidentAccount:
         """Return the latest incident without its own repeats, which the series has counted."""
         first, *others = self.latest.parts
         once = replace(first, times=1, last_failed_ns=None)
@@ -65,7 +66,7 @@ class IncidentSeries(NamedTuple):
 
     @property
     def spans_days(self) -> bool:
-        """Return whether the times of its evidence need their dates."""
+        """Return whether the times of the evidence need their dates."""
         last_ns = max((line.time_ns for line in self.latest.evidence), default=self.latest.began_ns)
         return last_ns - self.incidents[0].began_ns > DAY_NS // 2
 
@@ -80,30 +81,24 @@ class IncidentSeries(NamedTuple):
         """Return the short line below the heading."""
         if not self.is_repeated:
             return incident_line(self.latest, moment)
-        return f"From {moment(self.incidents[0].began_ns)} to {moment(self._last_time.began_ns)}"
+        return f"From {moment(self.incidents[0].began_ns)} to {moment(self._last_occurrence.began_ns)}"
 
     def sentence(self, moment: MomentText) -> str:
         """Return the sentences that describe the series: how often it happened, and the latest incident."""
         if not self.is_repeated:
             return incident_sentence(self.latest, moment)
-        sentence = incident_sentence(self._last_time, moment)
         repeats = f"{self.title()}, beginning at {moment(self.incidents[0].began_ns)}."
-        opening = f"{plain_title(self.latest)} at "
-        if sentence.startswith(opening):
-            return f"{repeats} The last time was at {sentence.removeprefix(opening)}"
-        return f"{repeats} The last time: {sentence}"
+        return f"{repeats} {last_repeat_sentence(self._last_occurrence, moment)}"
 
     def rating(self) -> Rating:
         """Return the rating of the worst incident."""
-        if not self.is_repeated:
-            return incident_rating(self.latest)
         rating = incident_rating(self.latest)
         if rating is Rating.BAD:
             return rating
         return worst_rating(*map(incident_rating, self.incidents))
 
     def evidence(self, moment: MomentText) -> Sequence[IncidentEvidence]:
-        """Return the evidence of all its incidents, with repeats as one line."""
+        """Return the evidence of all incidents, with repeats as one line."""
         return condensed([line for incident in self.incidents for line in incident.evidence], moment)
 
 

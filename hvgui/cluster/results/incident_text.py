@@ -160,9 +160,7 @@ def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
     """Return the full summary: `HOST3 crashed at 03:12. Its 16 VMs were down for 5 to 7 min, and all run again.`"""
     began = moment(incident.began_ns)
     if incident.kind is IncidentKind.OUTAGE:
-        details = _detail_sentences(incident, moment)
-        roles = _role_sentences(incident)
-        return _joined(failure_text(incident, moment), *details, effect_text(incident), *roles, doubt_text(incident))
+        return _joined(failure_text(incident, moment), _consequences(incident, moment))
     if incident.kind is IncidentKind.PROBLEM or incident.has_vm_stops:
         return _sentence_without_outage(incident, moment)
     title = incident_title(incident)
@@ -178,6 +176,19 @@ def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
         if incident.moved_vms:
             course += f", with {count_of(incident.moved_vms, 'migration')}"
     return f"{title}. {course}. {effect_text(incident)}"
+
+
+def last_repeat_sentence(incident: IncidentAccount, moment: MomentText) -> str:
+    """Return the summary of the last failure or stop of a series, for a reader who has just seen its title."""
+    part, *other_parts = incident.parts
+    has_more_than_title = other_parts or incident.lost_quorum or part.quarantine is not None
+    is_start_unknown = incident.began_earlier or incident.is_continuation
+    if has_more_than_title or is_start_unknown:
+        return f"The last time: {incident_sentence(incident, moment)}"
+    time_ns = incident.began_ns
+    if incident.kind is IncidentKind.OUTAGE:
+        time_ns = _failed_ns(incident, part)
+    return _joined(f"The last time was at {moment(time_ns)}.", _consequences(incident, moment))
 
 
 def incident_rating(incident: IncidentAccount) -> Rating:
@@ -440,11 +451,18 @@ def _sentence_without_outage(incident: IncidentAccount, moment: MomentText) -> s
         began = f"before {_moment_rounded_up(incident.began_ns, moment)}"
     elif len(incident.parts) > 1:
         began = f"from {moment(incident.began_ns)} on"
+    return _joined(f"{plain_title(incident)} {began}.", _consequences(incident, moment))
+
+
+def _consequences(incident: IncidentAccount, moment: MomentText) -> str:
+    """Return the sentences that follow those on what failed or was stopped, and when."""
+    details = _detail_sentences(incident, moment)
+    if incident.kind is IncidentKind.OUTAGE:
+        return _joined(*details, effect_text(incident), *_role_sentences(incident), doubt_text(incident))
     endings = [_end_of_problem(incident)]
     if incident.has_vm_stops:
         endings = [_return_of_stopped_vms(incident), _who_stopped(incident)]
-    details = _detail_sentences(incident, moment)
-    return _joined(f"{plain_title(incident)} {began}.", *details, *(f"{ending}." for ending in endings if ending))
+    return _joined(*details, *(f"{ending}." for ending in endings if ending))
 
 
 def _who_stopped(stops: IncidentAccount) -> str:

@@ -22,6 +22,7 @@ from hvgui.cluster.results.incident import (
     VmRecovery,
     WhatHappened,
 )
+from hvgui.cluster.results.incident_series import IncidentSeries
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import format_time_of_day
 from hvgui.cluster.values.units import format_clock
@@ -92,3 +93,13 @@ def test_latest_possible_moment_is_rounded_up() -> None:
     missed = replace(CRASH, began_ns=94 * 10**9, began_earlier=True)
     assert text.failure_text(missed, format_time_of_day).endswith("before 00:02.")
     assert "before 00:01:34" in text.failure_text(missed, format_clock)
+
+
+@pytest.mark.parametrize(
+    ("lost_quorum", "last_time"),
+    [(False, "The last time was at 7."), (True, "The last time: {HOST3} crashed at 7. The cluster lost quorum.")],
+)
+def test_series_only_repeats_its_title_when_there_is_more_to_say(lost_quorum: bool, last_time: str) -> None:
+    first = replace(CRASH, lost_quorum=lost_quorum)
+    series = IncidentSeries((first, replace(first, began_ns=7)))
+    assert series.sentence(str) == f"{{HOST3}} crashed 2 times, beginning at 3. {last_time} {text.effect_text(first)}"
