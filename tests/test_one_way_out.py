@@ -31,7 +31,7 @@ _COPY_OTHER_TEXT = {
     "gui/moves/move_list.py",
     "gui/shell/help/about_dialog.py",
     "gui/shell/help/problem_report.py",
-    "gui/shell/help/text_dialogs.py",
+    "gui/shell/findings_dialog.py",
     "gui/tables/table_view.py",
 }
 

@@ -326,7 +326,7 @@ class WindowServices(QObject):
 
     def show_findings(self, source: str, findings: tuple[Finding, ...], over: QWidget) -> None:
         """List the findings of an import. `source` begins a sentence."""
-        from hvgui.gui.shell.help.text_dialogs import FindingsDialog  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.findings_dialog import FindingsDialog  # noqa: PLC0415  not before it is wanted
 
         FindingsDialog(source, findings, over).open()
 

@@ -37,8 +37,9 @@ from hvgui.gui.settings.cluster_pages.balancing_page import LoadBalancingFields
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.window import SettingsWindow
+from hvgui.gui.shell.findings_dialog import FindingsDialog
 from hvgui.gui.shell.help.about_dialog import AboutDialog
-from hvgui.gui.shell.help.text_dialogs import FindingsDialog, ShortcutsDialog
+from hvgui.gui.shell.help.shortcuts_dialog import ShortcutsDialog
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.forms.form_page import form_of

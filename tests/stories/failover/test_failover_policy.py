@@ -22,7 +22,7 @@ from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.model.labels.states import PHASES
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.help.text_dialogs import FindingsDialog
+from hvgui.gui.shell.findings_dialog import FindingsDialog
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import OwnerList
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE

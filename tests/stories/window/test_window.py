@@ -27,7 +27,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.help.text_dialogs import FindingsDialog
+from hvgui.gui.shell.findings_dialog import FindingsDialog
 from hvgui.gui.shell.menus.command_palette import CommandPalette
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.style.settings import recent_files

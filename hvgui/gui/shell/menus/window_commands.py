@@ -512,7 +512,7 @@ HELP_COMMANDS = (
         HELP_MENU,
         icon="keyboard",
         shortcut="Ctrl+F1",
-        run=partial(_open_help_dialog, "shell.help.text_dialogs:ShortcutsDialog"),
+        run=partial(_open_help_dialog, "shell.help.shortcuts_dialog:ShortcutsDialog"),
     ),
     Command(
         "help.test-computer",

@@ -1,30 +1,22 @@
-"""Dialogs that show the findings of an import and the keyboard shortcuts."""
+"""The dialog that lists the findings of an import."""
 
 from __future__ import annotations
 
 from collections import Counter
 
 from PySide6.QtCore import QSize
-from PySide6.QtGui import QGuiApplication, QKeySequence
-from PySide6.QtWidgets import (
-    QAbstractItemView,
-    QListWidgetItem,
-    QTreeWidgetItem,
-    QWidget,
-)
+from PySide6.QtGui import QGuiApplication
+from PySide6.QtWidgets import QAbstractItemView, QListWidgetItem, QWidget
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.exchange.findings import Finding
-from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import (
-    Explanation,
-)
+from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
-from hvgui.gui.widgets.forms.lists import listing, text_listing
+from hvgui.gui.widgets.forms.lists import text_listing
 
 _ICONS: dict[Level, Drawing] = {
     Level.INFORMATION: ("info-circle", Ink.ACCENT),
@@ -69,23 +61,3 @@ class FindingsDialog(FormDialog):
 
     def _copy(self) -> None:
         QGuiApplication.clipboard().setText("\n".join(str(finding) for finding in self._findings))
-
-
-class ShortcutsDialog(FormDialog):
-    """Lists the shortcuts of all commands."""
-
-    def __init__(self, parent: QWidget) -> None:
-        heading = tr("All commands are also in the command palette (Ctrl+K). Type a few letters to find one.")
-        table = listing("shortcuts list", tr("Shortcuts"), (tr("Command"), tr("Keys")), widths=(340,))
-        table.setAlternatingRowColors(True)
-        for command in COMMANDS:
-            if command.shortcut:
-                sequences = QKeySequence.listFromString(command.shortcut)
-                keys = ", ".join(sequence.toString(QKeySequence.SequenceFormat.NativeText) for sequence in sequences)
-                table.addTopLevelItem(QTreeWidgetItem([tr(command.title), keys]))
-        moving = tr("In a dialog, Tab goes to the next field, Enter presses the main button, and Esc closes it.")
-        page = AnswerPage(tr("Keyboard shortcuts"), "shortcuts", (Explanation(moving),), table)
-        page.form_width = _FORM_WIDTH
-        page.answer.show_sentence(heading, Rating.IN_PROGRESS)
-        super().__init__(page, parent)
-        self.setObjectName("shortcuts")
