@@ -204,30 +204,11 @@ def test_a_lab_that_the_system_hands_over_is_opened(tmp_path: Path) -> None:
     """On a double-click, macOS sends an event to the application instead of passing an argument."""
     kept = tmp_path / "kept.hvlab"
     Session.new(sample("article-lab"), path=kept, name="article-lab").close()
-    script = (
-        "import sys\n"
-        "from PySide6.QtCore import QTimer, QUrl\n"
-        "from PySide6.QtGui import QFileOpenEvent\n"
-        "from PySide6.QtWidgets import QApplication\n"
-        "from hvgui.gui.shell.application import Application, run_window\n"
-        "taken = Application.show_opened\n"
-        "def told(app, opened):\n"
-        "    taken(app, opened)\n"
-        "    print(app.window.windowTitle(), flush=True)\n"
-        "    QTimer.singleShot(0, app.window.close)\n"
-        "Application.show_opened = told\n"
-        f"event = QFileOpenEvent(QUrl.fromLocalFile({str(kept)!r}))\n"
-        "shown = Application.open_first\n"
-        "def open_first(app, argument):\n"
-        "    shown(app, argument)\n"
-        "    QTimer.singleShot(0, lambda: QApplication.sendEvent(QApplication.instance(), event))\n"
-        "Application.open_first = open_first\n"
-        "sys.exit(run_window(None))\n"
-    )
+    program = Path(__file__).with_name("file_open_program.py")
     names = ("XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME", "HOME")
     home = {name: str(tmp_path / name) for name in names}
     ended = subprocess.run(
-        [sys.executable, "-c", script],
+        [sys.executable, str(program), str(kept)],
         env={**os.environ, **home},
         capture_output=True,
         text=True,
