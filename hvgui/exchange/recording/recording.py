@@ -1,4 +1,28 @@
-"""Reads a recording: any moment, what has happened, and the loads over time."""
+"""Reads a recording: any moment, what has happened, and the loads over time.
+
+A recording (.hvrec) is an SQLite database. Its application ID marks it as a recording, and its user version is the
+version of the format. It has a table for each `RowKind`, and all tables have the same two columns:
+
+    key    A moment in milliseconds. Where rows can share a moment, 16 more bits hold a serial number.
+    value  CRC-32 (4 bytes), table (1), key (8) and base (8), all little-endian, and then the deflated payload.
+
+The value repeats its table and its key, so that `salvage.py` can recognize rows in a file that SQLite can't read.
+
+The main tables are:
+
+    READING             The polls of states, owners and loads (`differences.py`).
+    FULL_READING        The inventories (`inventories.py`).
+    FIVE_MINUTES, HOUR  Average loads, for long graphs (`samples.py`).
+    STATE_CHANGES       The changes from poll to poll, from which incidents are rebuilt.
+    LOG_READING         Excerpts of Windows' event logs.
+    STEP                The real steps that hvgui has sent.
+
+Most readings are stored as their difference from an earlier row, whose key is their base. To show a moment, the reader
+decodes the base and applies the difference. Losing a base would lose many rows, so the table SPARE has a copy of it.
+
+A week is kept in detail and a year condensed, within a limit of size (`condensing.py`). `rows.py` defines the layout,
+and `recorder.py` writes it.
+"""
 
 from __future__ import annotations
 

@@ -322,8 +322,14 @@ def _with_verdict(
 
 def _date_despite_caveats(counter: RoomCounter, resources: Sequence[CapacityResource]) -> str:
     """Return the sentence to append on when the nodes run out, if no figure is calculated from an unread fact."""
+    if counter.obstacles:
+        return ""
     runway, first = first_to_run_out(resources, resources[0].today)
-    if counter.obstacles or first is None or first.is_stored or runway.until is None or runway.is_over:
+    # Storage runs out whether or not a node can fail, so its date doesn't belong after "If it can".
+    if first is None or first.is_stored:
+        return ""
+    has_future_date = runway.until is not None and not runway.is_over
+    if not has_future_date:
         return ""
     until = marked(_with_range(runway), first.is_assumed)
     return f" If it can, the capacity lasts until {until}, limited by {name_in_sentence(first)}."
@@ -331,8 +337,11 @@ def _date_despite_caveats(counter: RoomCounter, resources: Sequence[CapacityReso
 
 def _with_yes_verdict(answer: Brief, counter: RoomCounter, resources: Sequence[CapacityResource]) -> Brief:
     """Return the answer with today's yes, unless it already says until when that holds."""
+    if counter.obstacles:
+        return answer
     runway, first = first_to_run_out(resources, resources[0].today)
-    if counter.obstacles or (first is not None and not first.is_stored and runway.until is not None):
+    nodes_run_out_first = first is not None and not first.is_stored
+    if nodes_run_out_first and runway.until is not None:
         return answer
     return replace(answer, sentence=f"{answer.sentence} Today the cluster can lose {counter.spare_for.loss}.")
 

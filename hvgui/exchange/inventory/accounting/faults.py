@@ -168,8 +168,16 @@ def _written_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]
     kinds = {kind.value: kind for kind in BadState}
     vms = {vm.guid: vm.id for vm in cluster.vms.values()}
     for entry in root.quiet_objects("faults"):
-        if kind := kinds.get(entry.text("Kind")):
-            vm = vms.get(entry.text("VmId").lower())
-            amount = entry.size("Amount") or 0
-            name, state, part = entry.text("Name"), entry.text("State"), entry.text("Part")
-            yield ReportedFault(kind, name, vm, state, part, amount, part_kind=entry.text("PartKind"))
+        kind = kinds.get(entry.text("Kind"))
+        if kind is None:
+            continue
+        vm_guid = entry.text("VmId").lower()
+        yield ReportedFault(
+            kind=kind,
+            name=entry.text("Name"),
+            vm=vms.get(vm_guid),
+            state=entry.text("State"),
+            part=entry.text("Part"),
+            amount=entry.size("Amount") or 0,
+            part_kind=entry.text("PartKind"),
+        )
