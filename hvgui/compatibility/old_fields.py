@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from hvgui.compatibility.hook import OldMember
+from hvgui.compatibility.deprecation import OldMember
 
 
 class TakesOldFields(msgspec.StructMeta):
