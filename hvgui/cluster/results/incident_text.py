@@ -185,10 +185,7 @@ def last_repeat_sentence(incident: IncidentAccount, moment: MomentText) -> str:
     is_start_unknown = incident.began_earlier or incident.is_continuation
     if has_more_than_title or is_start_unknown:
         return f"The last time: {incident_sentence(incident, moment)}"
-    time_ns = incident.began_ns
-    if incident.kind is IncidentKind.OUTAGE:
-        time_ns = _failed_ns(incident, part)
-    return _joined(f"The last time was at {moment(time_ns)}.", _consequences(incident, moment))
+    return _joined(f"The last time was at {moment(incident.began_ns)}.", _consequences(incident, moment))
 
 
 def incident_rating(incident: IncidentAccount) -> Rating:
