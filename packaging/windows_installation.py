@@ -77,7 +77,7 @@ class Installation:
         self._usual_path = self._path()
 
     def install(self) -> None:
-        """Install it beside a long PATH, and check what Windows knows of it."""
+        """Install hvgui beside a long PATH, and check what Windows knows of it."""
         wine = self._wine
         root = self.scope.root
         shutil.rmtree(self._place, ignore_errors=True)

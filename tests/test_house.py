@@ -154,15 +154,28 @@ def test_docstrings_name_what_exists(parsed: tuple[Trees, Words]) -> None:
 
 
 def _words(tree: ast.Module) -> tuple[set[str], str]:
-    """Return the names and the words in strings that a module's code has, and the text of its docstrings."""
+    """Return the names and the words in strings that a module's code has, and its docstrings, one a line."""
     code: list[str] = []
     docstrings: dict[ast.AST, str] = {}
     for node in ast.walk(tree):
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
-            docstrings[node.value] = str(node.value.value)
+            docstrings[node.value] = str(node.value.value).replace("\n", " ")
         elif node not in docstrings:
             code += (value for value in vars(node).values() if isinstance(value, str))
-    return set(re.findall(r"\w+", " ".join(code))), " ".join(docstrings.values())
+    return set(re.findall(r"\w+", " ".join(code))), "\n".join(docstrings.values())
+
+
+def test_docstrings_name_their_subject(parsed: tuple[Trees, Words]) -> None:
+    """A tooltip shows a docstring without its class and its neighbors."""
+    bare_opening = re.compile(r"(return )?((whether|when|why|what) )?(it|its|they|them|their|the same for)\b", re.I)
+    _, words = parsed
+    unclear = [
+        f"{name}: {docstring}"
+        for name, (_, docstrings) in words.items()
+        for docstring in docstrings.splitlines()
+        if bare_opening.match(docstring)
+    ]
+    assert unclear == []
 
 
 def test_only_functions_that_return_a_value_say_so(trees: Trees) -> None:

@@ -99,7 +99,7 @@ class Outcome(msgspec.Struct, frozen=True):
 
     accepted: bool
     problems: tuple[Problem, ...] = ()
-    """The blockers if it was refused, and otherwise the warnings that it was accepted with."""
+    """The blockers if the request was refused, and otherwise the warnings that it was accepted with."""
     task: TaskId | None = None
     """The task that carries it out, if that takes time."""
     operation: TaskId | None = None

@@ -41,7 +41,7 @@ class FreeVmRequest(JoinedRequest, frozen=True):
     leaves_files: ClassVar[bool] = False
     """Whether snapshot files may keep merging during this request, because it touches no disk and starts no task."""
     is_real: ClassVar[bool] = True
-    """False if it only tells the lab about the real VM, which it doesn't change."""
+    """False if the request only tells the lab about the real VM, which it doesn't change."""
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)

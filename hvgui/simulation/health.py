@@ -54,7 +54,7 @@ class LabHealthFinding(msgspec.Struct, frozen=True):
     """Until the consequence comes by itself, if that is known."""
     details: tuple[str, ...]
     questions: tuple[str, ...] = ()
-    """Those that it affects: `failover`, `drain`, `quorum`, `storage`, `site` or `space`."""
+    """The questions that the finding affects: `failover`, `drain`, `quorum`, `storage`, `site` or `space`."""
 
 
 class LabRealFinding(msgspec.Struct, frozen=True):

@@ -124,7 +124,7 @@ class LabVm(_Linked, VirtualMachine, frozen=True, gc=True, dict=True):
 
     @property
     def node(self) -> LabNode:
-        """The node that it runs on, or would run on."""
+        """The node that the VM runs on, or would run on."""
         if "node" not in self.__dict__:
             raise AttributeError(f"This changed copy of {self.name} has no node. Use its `owner`.")
         node: LabNode = self.__dict__["node"]

@@ -40,7 +40,7 @@ class ComparedPublication(msgspec.Struct, frozen=True):
     forecast: float | None
     ratio: float | None
     counted: bool
-    """False if it wasn't run, or depends on a speed of the storage that its source doesn't state."""
+    """False if the trial wasn't run, or depends on a speed of the storage that its source doesn't state."""
     fitted: bool
     not_run: str
     """Why there is no forecast."""

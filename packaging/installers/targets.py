@@ -23,7 +23,7 @@ class Target:
     build: Callable[[Path], Path]
     systems: tuple[str, ...]
     tools: tuple[tuple[str, str], ...] = ()
-    """The programs that it needs, each with where to get it."""
+    """The programs that the target needs, each with where to get it."""
 
 
 _FREEZING = (("strip", "apt install binutils"),) if sys.platform.startswith("linux") else ()

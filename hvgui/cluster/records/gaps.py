@@ -457,7 +457,7 @@ class RecordFact(enum.Enum):
     WORKGROUP = "domain membership"
     # Of a volume
     FILE_SYSTEM = "file system"
-    """Also of a node's drive."""
+    """The file system of a volume or of a node's drive."""
     VOLUME_FOLDER = "folder"
     USED_SPACE = "used space"
     DIRECT_ACCESS = "access of the nodes"

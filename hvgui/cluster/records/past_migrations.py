@@ -67,7 +67,10 @@ class PastMigrations(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     They may have failed or been canceled, or their ends may be in a log that wasn't read.
     """
     failed: tuple[UnfinishedMigration, ...] = ()
-    """Those with a logged error that the VM's own settings don't explain. Some are known only by that error."""
+    """The migrations with a logged error that the VM's own settings don't explain.
+
+    Some are known only by that error.
+    """
 
     @property
     def calibrated_count(self) -> int:

@@ -71,7 +71,7 @@ class PastTurn(msgspec.Struct, frozen=True, omit_defaults=True):
     steps: tuple[PastStep, ...]
     """In the order of time."""
     unknown: tuple[NightStep, ...] = ()
-    """Steps that it may have taken, but whose times the logs don't have."""
+    """Steps that the node may have taken, but whose times the logs don't have."""
     resync: PastResync | None = None
     is_typical: bool = True
     """False: its time to install says nothing about the next night, as when the updates came before the drain."""

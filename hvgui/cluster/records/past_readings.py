@@ -78,7 +78,7 @@ class VmSize(msgspec.Struct, frozen=True, array_like=True, gc=False):
     """The memory that the VM has while it runs, or else its startup memory."""
     vcpus: int
     disk_bytes: int
-    """The size of its disks as the guest sees them."""
+    """The size of the VM's disks as the guest sees them."""
     file_bytes: int
     """The space that the VM's disk files and checkpoints take."""
 
@@ -93,7 +93,7 @@ class ObjectFacts(msgspec.Struct, frozen=True, array_like=True, gc=False):
     name: str
     facts: dict[str, Fact]
     parts_of: tuple[str, ...] = ()
-    """The objects that it comes and goes with, each as its kind and key: `node hv01`."""
+    """The objects that this one comes and goes with, each as its kind and key: `node hv01`."""
 
 
 class ClusterFacts(msgspec.Struct, frozen=True, gc=False):
@@ -111,7 +111,7 @@ class ReadingDetails(msgspec.Struct, frozen=True, gc=False):
     vms: tuple[VmSize, ...] = ()
     facts: ClusterFacts = ClusterFacts()
     findings: tuple[tuple[Level, str, str], ...] = ()
-    """The findings of its import: severity, place and sentence."""
+    """The findings of the reading's import: severity, place and sentence."""
     health: tuple[tuple[str, str, str], ...] | None = None
     """What a first look at its health found: key, severity and title. None: it wasn't checked."""
 
@@ -159,7 +159,7 @@ class Reading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return self.details().vms
 
     def details(self) -> ReadingDetails:
-        """Unpack its large parts. Raises ValueError if they are damaged."""
+        """Unpack the reading's large parts. Raises ValueError if they are damaged."""
         try:
             data = zlib.decompressobj().decompress(self.packed, _MAX_DETAILS_BYTES)
             return msgspec.msgpack.decode(data, type=ReadingDetails)
@@ -173,7 +173,7 @@ class DailySeries(msgspec.Struct, frozen=True, gc=False):
     name: str
     """The name of the series in Windows, in lower case: `volume.size.available`."""
     subject: str
-    """The name of its node or volume, in lower case. Empty: the cluster."""
+    """The name of the measured node or volume, in lower case. Empty: the cluster."""
     first_ordinal: int
     """The first day of the series, as `date.toordinal` counts."""
     packed: bytes

@@ -113,7 +113,10 @@ class VmProtection(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     failed_checkpoint_age_seconds: int | None = None
     """Since a checkpoint failed halfway. None: none is known to have."""
     borrowed_files: tuple[tuple[Slot, str], ...] = ()
-    """The paths of its disks that point to another VM's file without sharing it. The lab simulates separate disks."""
+    """The paths of the VM's disks that point to another VM's file without sharing it.
+
+    The lab simulates separate disks.
+    """
 
     @property
     def is_fragile(self) -> bool:

@@ -133,7 +133,7 @@ class NodeTurn(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     vms: tuple[VmId, ...] = ()
     """The clustered VMs that ran on it when its drain began."""
     moved: tuple[VmId, ...] = ()
-    """Those that the drain took to other nodes."""
+    """The VMs that the drain took to other nodes."""
     stopped: tuple[VmId, ...] = ()
     """The VMs that the plan shut down or saved, clustered or not."""
     returned: tuple[VmId, ...] = ()

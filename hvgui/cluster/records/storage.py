@@ -187,7 +187,7 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     network: NetworkId | None = None
     """The cluster's network that iSCSI shares with everything else on it. None: the SAN has a network of its own."""
     site: str = ""
-    """The site that it fails with.
+    """The site that the SAN fails with.
 
     Empty: it is outside of all sites or mirrored between them, and survives the loss of any site.
     """
@@ -230,13 +230,13 @@ class Lun(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     use: LunUse = LunUse.AVAILABLE
     owner: NodeId | None = None
     paths: tuple[NodeId, ...] | None = None
-    """Nodes that it is presented to; None: all."""
+    """Nodes that the LUN is presented to; None: all."""
     up: bool = True
     """False: the LUN has failed, and can't be read or written."""
     contents: DiskContents | None = None
     """What a guest has written onto it while it was that guest's pass-through disk; see VirtualDisk.contents."""
     moving_to: NodeId | None = None
-    """The node that its ownership is moving to. It can't be read or written in the meantime."""
+    """The node that the LUN's ownership is moving to. It can't be read or written in the meantime."""
     is_size_assumed: bool = False
     """Whether the inventory lacks the size of this cluster disk. A volume's LUN leaves that to the volume."""
 
@@ -283,9 +283,9 @@ class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     state: VolumeState = VolumeState.DIRECT
     """The configured state. `storage_access` says how a node can access the volume at the moment."""
     moving_to: NodeId | None = None
-    """The node that its coordinator is moving to. Its I/O waits in the meantime."""
+    """The node that the volume's coordinator is moving to. Its I/O waits in the meantime."""
     going: VolumeState | None = None
-    """The state that it is changing to, MAINTENANCE or OFFLINE, once every VM that uses it is saved."""
+    """The state that the volume is changing to, MAINTENANCE or OFFLINE, once every VM that uses it is saved."""
     share: str = ""
     """Path of an SMB 3 share, `\\\\server\\share`. Every node with power reaches it by itself, a
     member of the cluster or not, so its coordinator is ignored. Empty: it is a Cluster Shared Volume."""

@@ -181,7 +181,7 @@ class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     footprint_bytes: int
     """The space that the volume takes on the drives, with all copies."""
     mirror_share: float = USUAL_MIRROR_SHARE
-    """The share of its size that is a mirror, with mirror-accelerated parity."""
+    """The share of the volume's size that is a mirror, with mirror-accelerated parity."""
     repairs: tuple[Repair, ...] = ()
     is_unprotected: bool = False
     """An inventory says that it has no copies on other nodes. It goes offline with any loss, whatever `resiliency`."""

@@ -17,9 +17,9 @@ class NetworkAdapter(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     network: NetworkId | None
     legacy: bool = False
     switch: str | None = ""
-    """The name of its virtual switch. Empty: the switch named after its network. None: disconnected."""
+    """The name of the adapter's virtual switch. Empty: the switch named after its network. None: disconnected."""
     vlan: int = 0
-    """The VLAN that it is in; 0: untagged."""
+    """The VLAN that the adapter is in; 0: untagged."""
     protected: bool = True
     """Protected network: from 2012 R2 on, the cluster moves the VM away from a node on which its network is down."""
     static_mac: bool = False

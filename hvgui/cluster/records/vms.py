@@ -148,7 +148,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     name: str
     guid: str
     owner: NodeId
-    """The node that it runs on, or would run on."""
+    """The node that the VM runs on, or would run on."""
     state: VmState
     vcpus: int
     memory: GuestMemory
@@ -236,7 +236,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     disks.
     """
     preferred_site: str = ""
-    """The site where it starts first after a failure; empty: the cluster's."""
+    """The site where the VM starts first after a failure; empty: the cluster's."""
     follows_storage_ns: int | None = None
     """When a VM that started outside its storage's site next tries to move there.
 
@@ -245,11 +245,11 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     version: float = 0.0
     """The VM's configuration version; 0: that of the cluster's platform."""
     devices: tuple[HostDevice, ...] = ()
-    """The devices of its node that it uses."""
+    """The devices of the VM's node that it uses."""
     checkpoints: CheckpointType | None = None
     """None: the platform's default."""
     role: str = ""
-    """The name of its role in the cluster, where that isn't the VM's own name: see `role_name`."""
+    """The name of the VM's role in the cluster, where that isn't the VM's own name: see `role_name`."""
     lacks_room: bool = False
     """Whether the VM is paused because one of its disks had no space to grow. A user has to resume it."""
     minimum_features: bool = False
@@ -260,7 +260,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Hyper-V Replica keeps it as the copy of a VM elsewhere. It stays off, because failovers aren't simulated."""
     protection: VmProtection = NOT_READ
     more_dvds: tuple[DvdImage, ...] = ()
-    """The discs in its other DVD drives."""
+    """The discs in the VM's other DVD drives."""
     local_files: tuple[LocalFile, ...] = ()
     """What the VM keeps on a node's own disk, besides disks and discs."""
     tpm_guardians: tuple[TpmGuardian, ...] = ()

@@ -55,7 +55,7 @@ class NodeBalance(msgspec.Struct, frozen=True, gc=False):
     vms_before: int
     vms_after: int
     memory_before: float
-    """Share of its physical memory that is in use, without the root's reserve."""
+    """Share of the node's physical memory that is in use, without the root's reserve."""
     memory_after: float
     processor_before: float
     """The processor demand of its VMs, as a share of its logical processors."""

@@ -95,9 +95,9 @@ class AcceptedCauses(msgspec.Struct, frozen=True):
     """The obstacles to a failover that were accepted as risks in Health. They don't make the room 0."""
 
     offline_vms: frozenset[VmId] = frozenset()
-    """Those that may stay offline."""
+    """The VMs that may stay offline."""
     large_vms: frozenset[VmId] = frozenset()
-    """Those that fit on no other node."""
+    """The VMs that fit on no other node."""
     quorum: bool = False
     """Whether one node's failure may stop the cluster or its pool."""
 
@@ -490,7 +490,7 @@ class OversizedVm(msgspec.Struct, frozen=True, gc=False):
     needs_restart: bool
     is_idle: bool
     peak_memory_bytes: int | None = None
-    """The demand in its busiest hour. None: that wasn't measured."""
+    """The demand in the VM's busiest hour. None: that wasn't measured."""
     busy_vcpus: float | None = None
     """How many were busy, at the 95th percentile. None: that wasn't measured."""
 

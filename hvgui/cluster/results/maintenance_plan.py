@@ -180,7 +180,7 @@ class Downtime(msgspec.Struct, frozen=True, gc=False):
     end_ns: int | None
     """None: it is still unavailable when the night is over."""
     node: NodeId
-    """The node on which it stops running."""
+    """The node on which the VM stops running."""
     is_rough: bool = False
     """Whether the downtime is the time of a move on a real cluster, which isn't known to the second."""
     time_range: TimeRange | None = None
@@ -410,7 +410,7 @@ class Risk(msgspec.Struct, frozen=True):
     rating: Rating
     """IN_PROGRESS: all clustered VMs keep running, or restart on other nodes."""
     vms: tuple[VmId, ...] = ()
-    """Those that stay unavailable."""
+    """The VMs that stay unavailable."""
     has_quorum: bool = True
     has_offline_volumes: bool = False
     other: NodeId | None = None
@@ -463,7 +463,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     title: str
     """`Patch 4 nodes of HCI01`."""
     time_ns: int
-    """The moment from which it was made."""
+    """The moment from which the forecast was made."""
     choices: MaintenanceChoices
     start_ns: int
     end_ns: int

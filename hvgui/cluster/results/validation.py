@@ -69,7 +69,7 @@ class ValidationFinding(msgspec.Struct, frozen=True, omit_defaults=True):
     """A problem that a test found, with the object, the cause and the remedy."""
 
     verdict: Verdict
-    """The result that it gives its test. SUCCESS: it is only for information."""
+    """The result that the finding gives its test. SUCCESS: it is only for information."""
     about: str
     sentence: str
     remedy: str = ""

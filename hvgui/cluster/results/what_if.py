@@ -463,7 +463,7 @@ class SideFigures(msgspec.Struct, frozen=True):
     host_share: float
     """Busy part of the node's processors, 0..1."""
     overhead_share: float
-    """Part of them that translating addresses and emulating devices takes."""
+    """The part of the host's processors that translating addresses and emulating devices takes."""
     guest_share: float
     """The share of their processor demand that the node's guests get."""
     shadow_bytes: float

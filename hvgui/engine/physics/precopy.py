@@ -114,7 +114,7 @@ class PassRecord(msgspec.Struct, frozen=True, gc=False):
     sent_bytes: int
     """Bytes sent on the wire."""
     unsent_bytes: int
-    """Memory that its walk didn't reach."""
+    """Memory that the walk of the pass didn't reach."""
     dirtied_bytes: int
     """Distinct memory written meanwhile."""
     rest_bytes: int

@@ -43,7 +43,7 @@ class SamplesAhead(NamedTuple):
     """Future samples, calculated at once."""
 
     basis: tuple[int | bytes, ...]
-    """Everything that they were calculated from."""
+    """Everything that the samples were calculated from."""
     ticks: range
     """The second of each sample."""
     sums: Column

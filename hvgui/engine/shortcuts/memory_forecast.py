@@ -312,7 +312,7 @@ class MemoryAhead:
         self.average = self.demand = np.zeros((0, 0))
         """By second and VM with dynamic memory: the demand that the node uses, and the demand itself."""
         self.changes: list[MemoryChange] = []
-        """Those that haven't been made yet, in their order."""
+        """The changes that haven't been made yet, in their order."""
         self.span = _FIRST_SECONDS
         self._highest: Column = np.zeros(0)
         """By VM with dynamic memory: its highest target in these seconds."""

@@ -184,7 +184,7 @@ class SanTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     network: str = ""
     """The network that iSCSI shares with the cluster. Empty: a dedicated network."""
     site: str = ""
-    """The site that it fails with. Empty: it survives the loss of any site."""
+    """The site that the SAN fails with. Empty: it survives the loss of any site."""
 
 
 class PoolTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -35,7 +35,7 @@ class TextBytes(msgspec.Struct, frozen=True):
 
     utf8: bytes
     encoding: str
-    """The encoding that it was saved in."""
+    """The encoding that the text was saved in."""
     is_guess: bool = False
     """The text is neither UTF-8 nor UTF-16, so the ANSI code page was assumed: accents may be wrong."""
 

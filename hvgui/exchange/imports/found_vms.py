@@ -71,7 +71,7 @@ class FoundDisk(msgspec.Struct, frozen=True):
     """The size that the guest sees."""
     file_bytes: int = 0
     parents: tuple[str, ...] = ()
-    """Names of its parent files, nearest first."""
+    """Names of the disk's parent files, nearest first."""
     home: str = ""
     """Name of the volume, LUN or node that it was stored on, if known."""
     is_unread: bool = False

@@ -45,7 +45,7 @@ _DEFAULT_BYTES = 127 * GIB
 _DISK_SOURCE_ATTRIBUTES = ("file", "dev", "volume", "name", "dir")
 _NETWORK_ATTRIBUTES = ("network", "bridge", "dev", "portgroup")
 _USUAL_DEVICES = ("disk", "interface", "controller", "emulator", "input", "graphics", "video", "console", "memballoon")
-"""These are imported, or every VM of Hyper-V has their like."""
+"""Devices that are imported, or whose like every Hyper-V VM has."""
 _X86 = ("x86_64", "amd64", "i686", "i586", "i486", "i386")
 _EXTENT = re.compile(rb"^(?:RW|RDONLY) +(\d{1,15}) ", re.MULTILINE)
 """An extent in a VMDK descriptor, with its number of sectors."""

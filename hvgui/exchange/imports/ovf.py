@@ -65,7 +65,7 @@ ADAPTERS = (ADAPTER, 33)
 _REMOVABLE_DRIVES = (14, 15, 16)
 """Floppy, CD and DVD drives."""
 _USUAL_DEVICES = (PROCESSORS, MEMORY, IDE, SCSI, *ADAPTERS, *DISKS, *_REMOVABLE_DRIVES, 20, 24)
-"""These are imported, or every VM of Hyper-V has their like: 20 is a SATA controller, and 24 a graphics card."""
+"""Devices that are imported, or whose like every Hyper-V VM has: 20 is a SATA controller, and 24 a graphics card."""
 _MAX_MB_OF_MEMORY = 2**28
 """A larger number can't be in MB, so it is read as bytes."""
 

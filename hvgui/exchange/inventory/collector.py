@@ -195,7 +195,7 @@ class CollectorStep(msgspec.Struct, frozen=True):
     whole: int
     text: str
     parts: tuple[tuple[PartKind, bytes], ...] = ()
-    """The inventories that it has written since the step before."""
+    """The inventories that the collector has written since the step before."""
 
 
 OnCollectorStep = Callable[[CollectorStep], None]

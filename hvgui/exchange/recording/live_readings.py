@@ -33,7 +33,7 @@ class FullReading(msgspec.Struct, frozen=True):
     time_ms: int
     """When the collector began."""
     inventory: bytes
-    """The file that it wrote."""
+    """The file that the collector wrote."""
     extent: ReadingExtent | None = None
     """What the collector was asked for. None: everything. A recording only has whole, merged readings."""
 
@@ -196,7 +196,7 @@ class LightReading(msgspec.Struct, frozen=True, eq=False):
     time_ms: int
     nodes: tuple[NodeReading, ...]
     vms: tuple[VmReading, ...]
-    """Those that a node or a role names. A VM that is missing here is only gone if its node answers."""
+    """The VMs that a node or a role names. A VM that is missing here is only gone if its node answers."""
     loads: MeasuredLoads
     cluster_answers: bool = True
     """False: no node has answered for the cluster, so roles and the states of nodes and volumes are unknown."""

@@ -15,7 +15,10 @@ _KINDS = 64
 _WITH_BASES = (RowKind.READING, RowKind.FULL_READING, RowKind.FIVE_MINUTES, RowKind.HOUR, RowKind.STATE_CHANGES)
 _ALWAYS = (RowKind.CLOCK, RowKind.GAP, RowKind.VOLUME_SIZES)
 _NEVER = (RowKind.ORIGIN, RowKind.READING, RowKind.DAILY_READING)
-"""These only get spares for their bases. Those repeat the origin and the first reading, and fill a page at once."""
+"""Tables that only get spares for their bases.
+
+Those repeat the origin and the first reading, and fill a page at once.
+"""
 
 
 def insert_with_spare(connection: sqlite3.Connection, row: Row) -> None:

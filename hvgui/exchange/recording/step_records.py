@@ -61,7 +61,7 @@ class FactSubject(enum.Enum):
     DISK = "disk"
     """The path of a file that is attached."""
     DISK_SIZE = "disk size"
-    """The path of its file."""
+    """The path of the disk's file."""
     DISC = "disc"
     """The path of an ISO file that is inserted."""
     SWITCH = "switch"

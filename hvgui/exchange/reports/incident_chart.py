@@ -43,11 +43,11 @@ INCIDENT_COLORS = {
 class _StateLook(NamedTuple):
     fill: ChartColor
     edge: ChartColor
-    """The color of its forecast."""
+    """The color of the state's forecast."""
 
     @property
     def pale_fill(self) -> ChartColor:
-        """The fill of its forecast."""
+        """The fill of the state's forecast."""
         if self.fill not in INCIDENT_COLORS:
             return self.fill
         return f"pale-{self.fill}"

@@ -27,7 +27,7 @@ SET_BACK_TITLE = "Set back the settings of the night"
 class _NightSetting(NamedTuple):
     name: str
     reading: str
-    """The expression for its present value."""
+    """The expression for the setting's present value."""
     command: str
     """The command that sets it to `$Value`."""
 

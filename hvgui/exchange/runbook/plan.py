@@ -196,11 +196,11 @@ class RunbookStep(msgspec.Struct, frozen=True):
     """Whole sentences on what can't move and what is at risk."""
     parameters: tuple[Parameter, ...] = ()
     hosts: tuple[str, ...] = ()
-    """The nodes that it names. They must belong to the cluster before the first step runs."""
+    """The nodes that the step names. They must belong to the cluster before the first step runs."""
     outside: tuple[str, ...] = ()
-    """Servers that it names that aren't members when it runs, or don't stay members throughout."""
+    """Servers that the step names that aren't members when it runs, or don't stay members throughout."""
     takes_down: tuple[str, ...] = ()
-    """The nodes that it restarts or reinstalls. The script must run on another computer."""
+    """The nodes that the step restarts or reinstalls. The script must run on another computer."""
     phase: NightStep | None = None
     """The bar in the chart of a maintenance plan that it belongs to."""
     nodes: tuple[str, ...] = ()
@@ -212,7 +212,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     warnings: tuple[str, ...] = ()
     """The remarks that the preflight repeats, because the step may not be allowed on this cluster."""
     drains: tuple[str, ...] = ()
-    """The nodes that its VMs have to leave. The preflight looks for VMs that can't."""
+    """The nodes that the step's VMs have to leave. The preflight looks for VMs that can't."""
     left_behind: tuple[str, ...] = ()
     """PowerShell lines that report what the step leaves behind if it fails."""
     stops_vms: bool = False
@@ -222,7 +222,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     depends_on: tuple[Dependency, ...] = ()
     interruptions: tuple[Interruption, ...] = ()
     restores: tuple[VmId, ...] = ()
-    """The VMs that it starts, resumes or connects, which ends their interruptions."""
+    """The VMs that the step starts, resumes or connects, which ends their interruptions."""
     code: StepCode | None = None
 
     @property

@@ -22,7 +22,7 @@ from hvgui.exchange.tables.table import ListedHost, ListedInventory, ListedVm
 
 MAX_GROWTH_PERCENT = 1_000.0
 POOL_RESILIENCIES = tuple(resiliency for resiliency in Resiliency if resiliency is not Resiliency.FOUR_COPIES)
-"""Those that can be planned. A plan has no racks."""
+"""The resiliencies that can be planned. A plan has no racks."""
 
 
 class NewNodes(msgspec.Struct, frozen=True):

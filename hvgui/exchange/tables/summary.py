@@ -23,7 +23,7 @@ class ListSummary(msgspec.Struct, frozen=True):
     memory_bytes: int
     disk_bytes: int
     largest: tuple[ListedVm, ...]
-    """Those with the most memory, and the one with the largest disks."""
+    """The VMs with the most memory, and the one with the largest disks."""
 
     @property
     def totals(self) -> str:

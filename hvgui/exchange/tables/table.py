@@ -64,7 +64,7 @@ _POWER_NUMBERS = {
 }
 """By heading: Get-VM's Running, Off, Saved and Paused; PowerCLI's PoweredOff, PoweredOn and Suspended."""
 _ASIAN_BRACKETS = str.maketrans("\u3010\u3011\u3014\u3015", "[][]")
-"""Those that stay as they are when full-width characters are made narrow."""
+"""The brackets that stay as they are when full-width characters are made narrow."""
 _UNIT = re.compile(r"(.*?)(?:[\s_(\[/-]+(?:in\s+)?(bytes|[KMGT]i?B|[GT]o)[\s)\]]*|[(\[]([KMGT])[)\]])", re.IGNORECASE)
 _GLUED_UNIT = re.compile(
     r"(.*[a-z\d]|RAM|HDD|VHDX?)(?:In)?([KMGT]i?B|[KMG]b|Bytes)()|"
@@ -450,7 +450,7 @@ class ListedVm(msgspec.Struct, frozen=True, gc=False):
     busy_share: float | None = None
     """The share of its processors that the VM uses (0..1)."""
     used_memory_bytes: int | None = None
-    """The memory that its guest uses."""
+    """The memory that the VM's guest uses."""
     is_memory_known: bool = True
     """False: its memory is assumed or implausible, so it is unknown whether the VM fits."""
     are_vcpus_known: bool = True

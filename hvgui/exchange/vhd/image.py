@@ -208,7 +208,7 @@ class Image(ABC):
     unique_id: uuid.UUID
     """The disk's identity."""
     content_id: uuid.UUID
-    """The ID that its child disks store to identify it."""
+    """The ID that the image's child disks store to identify it."""
     parent_ids: tuple[uuid.UUID, ...] = ()
     """The content IDs that a differencing disk accepts for its parent."""
     parent_name: str = ""
@@ -216,7 +216,7 @@ class Image(ABC):
     block_bytes: int = 0
     """0: the disk has no blocks."""
     table_bytes: int = 0
-    """Memory that its block table takes."""
+    """Memory that the image's block table takes."""
 
     def __new__(cls, *_values: object, **_named: object) -> Image:
         """Create a `VhdImage` if this class itself is called. Programs for 0.1 open a VHD like that."""

@@ -40,7 +40,7 @@ class DropOffer(msgspec.Struct, frozen=True, gc=False):
     """The hint that a node or volume shows for the VMs being dragged."""
 
     tone: Tone
-    """Bad if they can't be dropped."""
+    """Bad if the VMs can't be dropped."""
     headline: str
     detail: str = ""
 
@@ -60,7 +60,7 @@ class JobFocus(msgspec.Struct, frozen=True):
     roles: dict[int, VmRole]
     """In the order in which they are shown."""
     foremost: frozenset[int] = frozenset()
-    """Those that keep their names if there is no room for all: they move now, or are selected."""
+    """The VMs that keep their names if there is no room for all: they move now, or are selected."""
     names_only_foremost: bool = True
     """Otherwise, more names fill the room that those leave."""
 

@@ -34,7 +34,7 @@ class Route(msgspec.Struct, frozen=True):
     target: QRectF | None
     outline: VmTile | None
     label: QRectF | None = None
-    """The rectangle of its label. With many migrations, a label is only shown on hover."""
+    """The rectangle of the line's label. With many migrations, a label is only shown on hover."""
 
 
 def routes_of(

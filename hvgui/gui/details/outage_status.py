@@ -72,7 +72,7 @@ class AffectedVms(msgspec.Struct):
     fail_at_ns: list[int] = msgspec.field(default_factory=list)
     """When each VM without its disks fails."""
     without_room: list[VmId] = msgspec.field(default_factory=list)
-    """Those that were paused because their disks couldn't grow."""
+    """The VMs that were paused because their disks couldn't grow."""
     _is_lost: dict[object, bool] = msgspec.field(default_factory=dict)
     """A cache for `lacks_disks`. Its keys are volumes (failed for all nodes), and routes from one node to a disk."""
 

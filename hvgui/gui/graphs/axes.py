@@ -62,7 +62,7 @@ class Quantity(enum.Enum):
 
     @property
     def base_unit(self) -> str:
-        """The unit of its values in a table."""
+        """The unit of the quantity's values in a table."""
         return _BASE_UNITS[self]
 
     def text_of(self, value: float) -> str:
@@ -205,7 +205,7 @@ class AxisOrigin(NamedTuple):
 
     seconds: float
     is_now: bool
-    """Otherwise it's the start of a job."""
+    """Whether the origin is the present. Otherwise it's the start of a job."""
 
     def text_of(self, moment_seconds: float, span_seconds: float) -> str:
         """Say how far a moment is from the origin: `in 12 s`, `12 s ago`, `after 12 s`."""

@@ -312,7 +312,10 @@ class _BandItems:
         """Whether the band is wide, and has the strong color of a blackout or a stall."""
 
     def show(self, band: ShadedBand, bounds: QRectF, room: LabelRoom, grid: Sequence[float], font: QFont) -> None:
-        """Place it in the visible span, at least a few pixels wide. A step's label is omitted if it doesn't fit."""
+        """Place the band in the visible span, at least a few pixels wide.
+
+        A step's label is omitted if it doesn't fit.
+        """
         least_seconds = _MIN_BAND_PIXELS * bounds.width() / room.size.width()
         seconds = max(band.end_seconds - band.start_seconds, least_seconds)
         left = max(room.x_of(band.start_seconds), 0.0)

@@ -23,7 +23,7 @@ class OnRealCluster(enum.Enum):
     REHEARSE = enum.auto()
     """Only a rehearsal in a new lab."""
     CARRY_OUT = enum.auto()
-    """Also the button for a real step. A draft can still rule that out, with `why_only_in_lab`."""
+    """The job also has the button for a real step. A draft can still rule that out, with `why_only_in_lab`."""
 
 
 @dataclass(frozen=True)

@@ -25,7 +25,10 @@ _STEPS_GAP = 10
 
 
 class JobForm(FormPage):
-    """Checks its requests whenever a field or the cluster changes, and emits `changed` when `draft` is new."""
+    """A job's form.
+
+    It checks its requests whenever a field or the cluster changes, and emits `changed` when `draft` is new.
+    """
 
     depends_on_vms = True
     """Whether a change of some VM can change its draft."""

@@ -87,7 +87,7 @@ class Job(QObject, Generic[D]):
     """Emitted when anything that a dialog shows may have changed."""
     phase_changed = Signal()
     started_over = Signal(bool)
-    """Emitted when it's a draft again, with whether the work before was done and remains so."""
+    """Emitted when the job is a draft again, with whether the work before was done and remains so."""
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         """`vms`: the VMs that it changes. A job that creates VMs has none."""
@@ -167,7 +167,7 @@ class Job(QObject, Generic[D]):
         return []
 
     relieved_place: StoragePlace | None = None
-    """The place in which it's meant to make room. Its answer counts the VMs that are paused there."""
+    """The place in which the job is meant to make room. Its answer counts the VMs that are paused there."""
 
     # Only for a job that doesn't send all its requests at once
 
@@ -207,7 +207,7 @@ class Job(QObject, Generic[D]):
 
     @property
     def own_vms(self) -> set[VmId]:
-        """The VMs that it changes or has created."""
+        """The VMs that the job changes or has created."""
         return {task.vm for task in self.parts.tasks}.union(self.vms)
 
     @property

@@ -23,7 +23,7 @@ class JobPart:
     request: Request | None
     """None if the job was made from a task."""
     vm: VmId | None
-    """The VM of its task. Until there is one, the VM that the request names."""
+    """The VM of the part's task. Until there is one, the VM that the request names."""
     vm_name: str
     """The VM's name, which stays when the VM is deleted."""
     phase: JobPhase = JobPhase.SENT
@@ -75,7 +75,7 @@ class JobPart:
         return any(own is not None and _identity(own) == _identity(task) for own in (self.task, self.operation))
 
     def give_up(self, phase: JobPhase, why: str) -> None:
-        """End it without a result."""
+        """End the part without a result."""
         self.phase = phase
         self.refusal = why
         self.task = None

@@ -134,7 +134,7 @@ class RequestJob(Job[Draft]):
 
     @property
     def created(self) -> Ref | None:
-        """The object that it has added to the cluster. The window selects it."""
+        """The object that the job has added to the cluster. The window selects it."""
         return None
 
     # Its tasks

@@ -52,7 +52,7 @@ class GraphView:
     note: str = ""
     """What is assumed or not known."""
     is_measured: bool = True
-    """False if its solid line is worked out from a few points, between which no poll is missing."""
+    """False if the view's solid line is worked out from a few points, between which no poll is missing."""
     limits: Sequence[LimitLine] = ()
     is_assumed: bool = False
     """Whether the view's lines rest on a stand-in."""

@@ -149,7 +149,7 @@ class Bridge(QObject):
         self.may_lose = False
         """Whether steps that lose something are allowed too."""
         self.steps: tuple[CarriedStep, ...] = () if gate is None else gate.steps
-        """Those that were carried out on it, the oldest first."""
+        """The steps that were carried out on the real cluster, the oldest first."""
         self.cluster = Cluster(opening.record)
         self.revision = 0
         """Increases whenever `cluster` changes or is replaced, so that results about it can be kept until then."""

@@ -91,7 +91,7 @@ class DeferredCall(QTimer):
 
 
 class PreloadedCall(DeferredCall):
-    """Also waits for the end of preloading, instead of holding the window until its modules are imported."""
+    """A call that waits for the end of preloading, instead of holding the window until its modules are imported."""
 
     def _call_or_give_way(self) -> None:
         if Pacing.is_on and Pacing.is_preloading:

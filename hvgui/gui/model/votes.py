@@ -59,7 +59,7 @@ class Ballot:
     rating: Rating | None
     """The rating of the node or the witness. A witness is also bad if the cluster can't use it."""
     ref: Ref | None = None
-    """The object that it represents, or None for a share."""
+    """The object that the ballot represents, or None for a share."""
     short_state: str = ""
     """The voter's state for a narrow box, if that differs."""
     is_known: bool = True

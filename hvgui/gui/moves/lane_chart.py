@@ -55,7 +55,7 @@ class LaneChart(PaintedGraph):
         self._order: list[int] = []
         self._now_ns = 0
         self._lanes: dict[int, LaneLabels] = {}
-        """Those in view, by their numbers."""
+        """The lanes in view, by their numbers."""
         self._worded_for: object = None
         self._bars: list[list[Stretch]] = []
         self._scale = LaneScale.of(())

@@ -73,7 +73,7 @@ class MoveList(QListView):
 
     @property
     def moves(self) -> Sequence[VmMove]:
-        """Those that are shown."""
+        """The moves that are shown."""
         return self._model.moves
 
     @property
@@ -175,7 +175,7 @@ class _MoveModel(QAbstractListModel):
         self.moves: Sequence[VmMove] = ()
         self.is_sent = False
         self._rows: dict[int, MoveRow] = {}
-        """Those that were worded, and still hold."""
+        """The rows that were worded, and still hold."""
         self._shown_ns = 0
 
     def show_moves(self, moves: Sequence[VmMove], *, is_sent: bool) -> None:

@@ -141,7 +141,7 @@ class CompareWindow(FormDialog):
             self._building.finish()
 
     def done(self, result: int) -> None:
-        """Also stop a comparison that isn't shown yet."""
+        """Close the window, and stop a comparison that isn't shown yet."""
         self._building.finish()
         super().done(result)
 

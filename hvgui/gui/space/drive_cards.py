@@ -63,7 +63,7 @@ class DriveSlot:
     tone: Tone | None
     used_share: float
     missing_share: float | None
-    """The share of its size that is out of date. None: nothing is."""
+    """The share of the drive's size that is out of date. None: nothing is."""
     description: str
     is_weak: bool = False
     """The drive works, but has a warning."""

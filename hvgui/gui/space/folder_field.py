@@ -57,7 +57,7 @@ class FolderField(Field[str]):
         return self._chooser.chosen_option.folder if self._chooser.options else ""
 
     def refresh(self) -> None:
-        """Also follow the default, which depends on the node."""
+        """Refresh the field, and follow the default, which depends on the node."""
         super().refresh()
         default = self._folder_of_drive or self._default() or ""
         if has_placeholder(default):

@@ -43,7 +43,7 @@ class ColumnChoices(NamedTuple):
     order: list[str]
     """Empty unless a column was moved."""
     ascending: list[str]
-    """The column that it's sorted by, if any."""
+    """The column that the table is sorted by, if any."""
     descending: list[str]
 
 

@@ -52,7 +52,7 @@ class CopyPowerShellButton(QPushButton):
 
     @property
     def commands(self) -> str:
-        """The text that it copies."""
+        """The text that the button copies."""
         return copied_text(self._commands)
 
     def show_commands(self, commands: Copyable, why_none: str = NO_COMMANDS) -> None:

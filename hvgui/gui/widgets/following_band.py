@@ -47,7 +47,7 @@ class FollowingBand(QFrame):
 
     @property
     def text(self) -> str:
-        """Everything that it says."""
+        """Everything that the band says."""
         return f"{self.kind.text()}: {self.sentences.whole_text()}"
 
     def _refresh(self) -> None:

@@ -89,7 +89,7 @@ class TargetRow:
     spoken: str = ""
     """The explanation of the rating with one sentence per line."""
     is_rated: bool = True
-    """False if its stars rest on something that wasn't read, so that they aren't shown."""
+    """False if the node's stars rest on something that wasn't read, so that they aren't shown."""
 
 
 def is_doubted(cluster: Cluster, target: Target) -> bool:

@@ -56,7 +56,7 @@ class Way(Protocol):
 
     @property
     def label(self) -> str:
-        """The text of its button."""
+        """The text of the remedy's button."""
 
     @property
     def effect(self) -> str:
@@ -67,7 +67,7 @@ class RemarkLine(msgspec.Struct, frozen=True):
     """What a row shows."""
 
     key: object
-    """Identifies it in a later stage of the forecast."""
+    """Identifies the remark in a later stage of the forecast."""
     rating: Rating
     text: str
     ways: tuple[Way, ...] = ()

@@ -52,7 +52,7 @@ class RequestOutcome(msgspec.Struct, frozen=True, rename={"source": "from"}):
     """How the request ended: `succeeded`, `failed`, `cancelled`, `refused` or `unfinished`."""
     message: str
     warnings: tuple[str, ...]
-    """The warnings with which it was accepted."""
+    """The warnings with which the request was accepted."""
     duration_seconds: float | None
     passes: int | None
     blackout_seconds: float | None
@@ -91,7 +91,7 @@ class SubmittedRequest(msgspec.Struct):
     request: Request | None = None
     """The request as it was made."""
     concerned: tuple[VmId, ...] = ()
-    """The VMs that it moves, saves or leaves behind."""
+    """The VMs that the request moves, saves or leaves behind."""
     vms: tuple[VmLocation, ...] | None = None
     """Where those VMs are."""
     ended_ns: int | None = None

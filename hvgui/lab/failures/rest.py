@@ -28,7 +28,7 @@ _PLACING_TASKS = (
     TaskKind.QUICK_MIGRATION,
     TaskKind.MOVE,
 )
-"""These decide which VMs run, and where. The others copy files, which can take hours."""
+"""The tasks that decide which VMs run, and where. The others copy files, which can take hours."""
 _RESTARTING_SERVICE = (ServiceState.HUNG, ServiceState.CRASHED)
 
 

@@ -99,7 +99,7 @@ class LabHistory(NamedTuple):
     """The state before the first request."""
     commands: Sequence[LoggedRequest]
     events: Sequence[Event]
-    """Those since that state."""
+    """The events since that state."""
 
 
 def write_lab_of(world: World, path: Path, *, name: str, history: LabHistory | None = None) -> None:

@@ -41,7 +41,7 @@ MAX_DRAIN_SECONDS = 8.0
 """Processor time after which the forecast returns its partial result. 8,000 VMs take more than a second."""
 _SAVED = re.compile(r" (?:is|are) saved (?=because)")
 _STOPS = re.compile(r" stops? (?=together with)")
-"""These two match what is in the present tense in the events of a stopping Cluster service."""
+"""These two patterns match what is in the present tense in the events of a stopping Cluster service."""
 Drain = DrainNode | StopClusterService
 """The requests that move all VMs off a node."""
 

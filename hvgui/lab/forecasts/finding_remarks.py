@@ -43,7 +43,10 @@ _NOTES_ON_MANY_MOVES = (
     "dynamic-mac",
     "no-time-sync",
 )
-"""These don't put the moves at risk: they are about speed or a later start, or explain harm that the forecast rates."""
+"""Findings that don't put the moves at risk.
+
+They are about speed or a later start, or explain harm that the forecast rates.
+"""
 
 
 def restart_warnings(before: Cluster, tasks: Iterable[Task]) -> list[Problem]:

@@ -44,7 +44,10 @@ class UnwatchedRecorder(Recorder):
 
 
 class HarmWatch:
-    """Make it before the requests, and call `harm` when they have ended. What is down before is never counted."""
+    """Finds the harm that requests do to VMs.
+
+    Make it before the requests, and call `harm` when they have ended. What is down before is never counted.
+    """
 
     def __init__(self, world: World, requests: Sequence[Request]) -> None:
         self._asked_ns = world.now_ns

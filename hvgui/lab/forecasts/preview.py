@@ -122,7 +122,7 @@ class PreviewQuestion(msgspec.Struct, frozen=True):
     relieved: StoragePlace | None = None
     """The place in which the requests are meant to make room. Its paused VMs count in the `harm`."""
     helped: frozenset[VmId] = frozenset()
-    """The VMs for which they may make room. Paused ones that get too little of it count in the `harm`."""
+    """The VMs for which the requests may make room. Paused ones that get too little of it count in the `harm`."""
     max_points: int = _MAX_POINTS
     """With fewer, a long preview is ready sooner. Its points are then some of the usual ones."""
 

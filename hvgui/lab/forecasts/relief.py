@@ -24,7 +24,7 @@ from hvgui.requests.vms.lifecycle import ResumeVm
 
 
 class PausedVmsTrial:
-    """Make it before the requests, and call `note_end` as soon as they have ended.
+    """Tries to resume paused VMs. Make it before the requests, and call `note_end` as soon as they have ended.
 
     It tries the paused VMs in `place`, for which the requests are meant, and among `helped`. Those that still have no
     room only count in `place`. Other paused VMs don't count at all, because the requests change nothing for them.

@@ -13,7 +13,7 @@ class StateCourse(msgspec.Struct, eq=False):
     """The states that one VM or part goes through, as consecutive spans of time."""
 
     first: Event
-    """The event with which it failed or stopped."""
+    """The event with which the VM or part failed or stopped."""
     spans: tuple[StateSpan, ...] = ()
 
     @property

@@ -53,7 +53,7 @@ SIDE_EFFECTS = frozenset(
         "protected-network-lost",
     }
 )
-"""These belong to an outage only if they come soon after one of its other events."""
+"""Events that belong to an outage only if they come soon after one of its other events."""
 REPAIRS = {
     "place-restored": ("place-failed",),
     "san-restored": ("san-failed",),

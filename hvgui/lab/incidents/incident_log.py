@@ -40,7 +40,10 @@ _EFFECT_NS = nanoseconds(65.0)
 _DETECTION_NS = nanoseconds(300.0)
 """No heartbeat settings take longer to notice a failure."""
 _MAX_EVENTS = 128_000
-"""Half of them are forgotten at a time, which leaves more than the window's event log has."""
+"""The most events that are kept.
+
+Half of them are forgotten at a time, which leaves more than the window's event log has.
+"""
 _MAX_TASKS = 1_000
 """How many finished tasks a saved state includes."""
 _MAX_INCIDENTS = 2_000

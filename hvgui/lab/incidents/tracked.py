@@ -32,9 +32,9 @@ class _Observed(msgspec.Struct, eq=False, kw_only=True):
     """The fields from which the account of any incident is made."""
 
     vms: dict[VmId, VmCourse] = msgspec.field(default_factory=dict)
-    """The VMs that it has interrupted."""
+    """The VMs that the incident has interrupted."""
     without_network: dict[VmId, VmCourse] = msgspec.field(default_factory=dict)
-    """The VMs that it has left running without their network."""
+    """The VMs that the incident has left running without their network."""
     has_all_vms: bool = True
     key_events: list[Event] = msgspec.field(default_factory=list)
     """The evidence that isn't about single VMs."""
@@ -61,7 +61,7 @@ class Incident(_Observed):
     """Something that has a cause, takes time and ends with a result."""
 
     first: Event
-    """The event with which it began. Its serial is 0 if the lab began with the incident."""
+    """The event with which the incident began. Its serial is 0 if the lab began with the incident."""
 
     @property
     def key(self) -> str:
@@ -130,7 +130,7 @@ class DrainIncident(Incident):
     """The migrations that have succeeded."""
     ending: WorkEnding | None = None
     last: Event | None = None
-    """The event with which it ended."""
+    """The event with which the drain ended."""
     is_past: bool = False
     """Whether the drain is history, because the node is in service again or has failed."""
     left_ns: int | None = None

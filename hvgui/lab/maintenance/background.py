@@ -58,7 +58,7 @@ class PlanInProgress:
         self.answer: Future[MaintenanceForecast] = Future()
         """The final forecast, or the results so far if planning was canceled. It may fail with a LabError."""
         self.cluster: Cluster | None = None
-        """The cluster that it is made for. It must not be changed. None until the world has been received."""
+        """The cluster that the plan is made for. It must not be changed. None until the world has been received."""
         self.state: bytes | None = None
         """The saved state that it is made from."""
         self.progress = (Stage.FIRST_RUN, 0, 0)

@@ -42,7 +42,7 @@ _QUARTER_HOUR_NS = 15 * MINUTE_NS
 REPAIR_ESTIMATE = "repair estimate"
 PAUSES = "pauses"
 SLOW_END = "slow end"
-"""These three are the subjects of findings that `with_runs` replaces."""
+"""These three constants are the subjects of findings that `with_runs` replaces."""
 _SHORTEN_IT = "To shorten it, pause heavy work for the night, or migrate over a faster network."
 _REPAIR_MARGIN = 3.0
 """Microsoft's two examples of a resync differ in size by about this factor, so a window should have room for it."""

@@ -111,7 +111,7 @@ class CommandMark(msgspec.Struct, frozen=True, gc=False):
     on_line: bool = True
     """Whether the request belongs to the current (or displayed) line, including the parents' part."""
     do: str = ""
-    """The name of its request (`live-migrate`, `crash-node` ...); empty where that can't be read."""
+    """The name of the request's request (`live-migrate`, `crash-node` ...); empty where that can't be read."""
 
 
 class BranchMark(msgspec.Struct, frozen=True):
@@ -434,7 +434,7 @@ class RestartSummary(msgspec.Struct, frozen=True):
     phases: tuple[str, ...] = ()
     """What makes up that time."""
     displaced: frozenset[VmId] = frozenset()
-    """Those that were saved on a node that works, to make room there."""
+    """The VMs that were saved on a node that works, to make room there."""
     note: str = ""
     """A sentence on a node that returns by itself."""
     down_seconds: float = 0.0

@@ -54,7 +54,7 @@ class Precaution(msgspec.Struct, frozen=True):
     title: str
     requests: tuple[Request, ...]
     drawback: str
-    """The part of its price that this outage can't show."""
+    """The part of the precaution's price that this outage can't show."""
     placements: tuple[tuple[VmId, NodeId], ...] = ()
     """VMs that are on another node from the start. Migrating them would delay the failure."""
     favored_vm: str = ""
@@ -67,11 +67,11 @@ class PrecautionEffect(msgspec.Struct, frozen=True):
     spared: tuple[str, ...]
     """The VMs that aren't interrupted at all."""
     rescued: tuple[str, ...]
-    """Those that run again, instead of staying down."""
+    """The VMs that run again, instead of staying down."""
     stranded: tuple[str, ...]
-    """Those that stay down, instead of running."""
+    """The VMs that stay down, instead of running."""
     restarted: tuple[str, ...]
-    """Those that restart, instead of continuing where they were paused."""
+    """The VMs that restart, instead of continuing where they were paused."""
     saved_seconds: dict[str, float]
     """The downtime that is saved, for each VM that runs in the end either way. Negative: it takes longer."""
 

@@ -57,7 +57,7 @@ _CHANGES_NEEDING_FULL_READING = (
 )
 """After these, the faults and settings in the last full reading may be out of date."""
 _JOBS_KEEPING_SETTINGS = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.START, TaskKind.SHUT_DOWN)
-"""These only change what light readings show, so they need no full reading afterward."""
+"""Jobs that only change what light readings show, so they need no full reading afterward."""
 _JOBS_KEEPING_STATE = (
     TaskKind.STORAGE_MIGRATION,
     TaskKind.ADD_DISKS,
@@ -65,7 +65,7 @@ _JOBS_KEEPING_STATE = (
     TaskKind.MERGE,
     TaskKind.EXPAND_DISK,
 )
-"""These neither stop nor move their VM. If it stops or moves meanwhile, that gets an event of its own."""
+"""Jobs that neither stop nor move their VM. If it stops or moves meanwhile, that gets an event of its own."""
 _TOPICS_OF_FULL_READING = (Topic.NODES, Topic.VM_DISKS, Topic.POOL)
 """A gap is a fact that is unknown. A full reading can close the gaps with these topics."""
 _MAX_ENDED_JOBS = 1_000

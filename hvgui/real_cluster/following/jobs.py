@@ -54,7 +54,7 @@ class FollowedJob:
     end_seen_ms: int | None = None
     forecast: FixedForecast | None = None
     pending_forecast: Future[Forecasts] | None = None
-    """The calculation of its forecast, until that is done."""
+    """The calculation of the job's forecast, until that is done."""
 
     @property
     def counters(self) -> list[tuple[int, CopyCounters]]:
@@ -118,7 +118,7 @@ class FollowedDrain:
     id: TaskId
     node: str
     started_ms: int
-    """The start of its first migration, if that was before the first reading that showed it."""
+    """The start of the drain's first migration, if that was before the first reading that showed it."""
     seen_ms: int
     """The time of that first reading, or 0 if the drain was already over. Its end is never dated earlier."""
     moved_ms: int = 0

@@ -39,7 +39,7 @@ class RecordedSoFar(NamedTuple):
 
     @classmethod
     def of(cls, recording: Recording, path: Path) -> RecordedSoFar:
-        """Read it from an open recording. Raises RecordingError."""
+        """Read what was recorded from an open recording. Raises RecordingError."""
         logs = FollowedLogs(recording.recent_log_excerpts())
         return cls(recording.clock_history(), logs, path, recording.first_ms, recording.last_ms)
 

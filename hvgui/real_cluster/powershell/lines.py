@@ -23,7 +23,7 @@ _HRESULT = re.compile(r"0x([0-9a-f]{8})", re.IGNORECASE)
 _DENIED_BY_WMI = frozenset((0x80041003, 0x80338104, 0x80338105, 0x80338106))
 """The account has signed in, but lacks a right: WMI's own number, and three of WMI behind WinRM."""
 _DENIED = _DENIED_BY_WMI | {0x80070005, 0x8007052E, 0x80070532, 0x80070533, 0x80070775}
-"""Also Windows' "access denied", a wrong or expired password, and a disabled or locked account."""
+"""WMI's denials, Windows' "access denied", a wrong or expired password, and a disabled or locked account."""
 _DENIED_IDS = ("AccessDenied,", "LogonFailure,", "System.UnauthorizedAccessException,")
 """The beginnings of the error IDs with which a remote shell and an event log deny access."""
 
@@ -368,7 +368,7 @@ class BadLine(msgspec.Struct, frozen=True):
     fault: str
     """What is wrong with it, such as "is cut off"."""
     ask: int | None
-    """The question that it was meant to answer, if its beginning tells."""
+    """The question that the line was meant to answer, if its beginning tells."""
 
 
 _DECODER = msgspec.json.Decoder(Answer)

@@ -64,7 +64,7 @@ class VmEvidence(NamedTuple):
     is_migrating: bool
     """Whether a live migration is in progress, or has just succeeded."""
     role_before: int | None
-    """The state of its role in the answer before."""
+    """The state of the VM's role in the answer before."""
 
 
 def node_reading(row: NodeRow, silence: Silence | None) -> NodeReading:

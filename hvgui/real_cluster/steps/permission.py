@@ -21,7 +21,7 @@ class Permission(NamedTuple):
     may_lose: bool = False
     """The second check box: steps may also lose data, checkpoints or the memory of a VM."""
     covers: Callable[[StepGoal], bool] | None = None
-    """Limits it to some steps, such as those on the VMs of a test. None: it covers the whole cluster."""
+    """Limits the permission to some steps, such as those on the VMs of a test. None: it covers the whole cluster."""
 
     def why_not(self, proposal: StepProposal) -> str:
         """Return why the permission doesn't cover all steps of a proposal, or an empty text."""

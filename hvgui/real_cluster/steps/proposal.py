@@ -81,7 +81,7 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     loss: str = ""
     """Sentences on what it loses."""
     rehearsed_vm: VirtualMachine | None = None
-    """The VM that it creates, or else the one that it changes, as the rehearsal has left it."""
+    """The VM that the step creates, or else the one that it changes, as the rehearsal has left it."""
 
     @property
     def every_step(self) -> tuple[StepProposal, ...]:

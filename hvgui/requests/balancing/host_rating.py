@@ -153,7 +153,7 @@ class Target(msgspec.Struct, frozen=True):
     resource: str = ""
     """The name of the deciding resource or, if the node isn't suitable, the blocker's code."""
     left: float = 0.0
-    """Share of it that would be left, 0..1."""
+    """Share of the deciding resource that would be left, 0..1."""
     lefts: tuple[Left, ...] = ()
     """Every resource that counts, the one that decides first."""
     uncovered: tuple[NodeId, ...] = ()

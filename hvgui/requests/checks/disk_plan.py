@@ -108,7 +108,10 @@ class NewDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", t
     vhd_set: bool = False
     """A shared disk is created as a VHD Set (`.vhds`), which the host can back up."""
     folder: str = ""
-    """The folder for its file on a drive of `local_node`. Empty: beside the VM's other files, or the host's default."""
+    """The folder for the disk's file on a drive of `local_node`.
+
+    Empty: beside the VM's other files, or the host's default.
+    """
 
     @property
     def place(self) -> StoragePlace:

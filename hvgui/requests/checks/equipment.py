@@ -23,8 +23,10 @@ from hvgui.requests.core.needs import Facts
 from hvgui.requests.core.problems import Problem, vm_names, warning
 
 RESUMING_VERSION = 8.0
-"""Below it, saved memory doesn't resume on updated hosts with current processors, unless a registry value allows it
-(Microsoft's support blog for Windows in Japan, April 2023)."""
+"""Below this configuration version, saved memory doesn't resume on updated hosts with current processors.
+
+A registry value can allow it (Microsoft's support blog for Windows in Japan, April 2023).
+"""
 MAY_NOT_RESUME = "may-not-resume"
 MAY_NOT_SHUT_DOWN = "may-not-shut-down"
 FIBRE_CHANNEL = "fibre-channel"

@@ -40,7 +40,7 @@ _SINGLE_QUOTES = re.compile("['\u2018\u2019\u201a\u201b]")
 """PowerShell treats typographic quotes as ordinary ones (about_Quoting_Rules)."""
 _QUOTES = "'\u2018\u2019\u201a\u201b"
 LITERAL_OR_COMMENT = re.compile(f"[{_QUOTES}](?:[^{_QUOTES}]|[{_QUOTES}]{{2}})*[{_QUOTES}]|(?<!\\S)#.*")
-"""These contain names, which must never be mistaken for code."""
+"""String literals and comments contain names, which must never be mistaken for code."""
 _PATTERN = re.compile(r"[*?\[\]`]")
 _GUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _MERGE_HOURS = 12

@@ -277,7 +277,7 @@ class SetGroupSet(JoinedRequest, frozen=True, tag="set-group-set"):
     startup_count: int = 0
     startup_delay_seconds: float = 20.0
     is_global: bool = False
-    """Start it before all sets that aren't global."""
+    """Start the set before all sets that aren't global."""
 
     def title(self, cluster: Cluster) -> str:
         del cluster

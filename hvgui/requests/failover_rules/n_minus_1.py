@@ -66,7 +66,7 @@ class LossResult(msgspec.Struct, frozen=True):
     reason: Reason | None = None
     """What `why` says, as a code."""
     effort: int = 0
-    """The work that it took, in placements of one VM."""
+    """The work that the calculation took, in placements of one VM."""
     offline: dict[VmId, str] = {}
     """The clustered VMs that stay offline, each with a sentence on why.
 

@@ -156,7 +156,7 @@ class WhyOffline(msgspec.Struct, frozen=True):
     """The name of the VM, or of the one in its group that holds it up."""
     refusals: Refusals = Refusals()
     node: str = ""
-    """The name of its node, if it isn't clustered."""
+    """The name of the VM's node, if it isn't clustered."""
     period_hours: float = 0.0
     problem: Problem | None = None
     """What a start would say about a full volume."""

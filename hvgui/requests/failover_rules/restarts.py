@@ -73,7 +73,7 @@ class Restarts(NamedTuple):
     depends_on_timing: bool = False
     """Whether all VMs run again, but wouldn't if saves took more or less time than estimated."""
     effort: int = 0
-    """The work that it took, in placements of one VM."""
+    """The work that the calculation took, in placements of one VM."""
 
 
 def restarts_after(cluster: Cluster, failed: Collection[NodeId], max_effort: float = inf) -> Restarts:

@@ -47,7 +47,7 @@ _GENERAL_CODES = frozenset(
 )
 """The refusals that also hold for every later VM of the same `_refusal_key`."""
 _PASSING_CODES = _GENERAL_CODES | {RefusalCode.TOO_MANY_VCPUS, RefusalCode.NO_SWITCH}
-"""These only hold until a node's memory changes, because a lack of memory would be named before one of processors."""
+"""Refusals that only hold until a node's memory changes. A lack of memory would be named before one of processors."""
 
 
 class PlainRooms:

@@ -78,7 +78,7 @@ class HealthFinding(msgspec.Struct, frozen=True):
     is_gap: bool = False
     """Whether the finding is about a fact that wasn't read."""
     questions: tuple[Question, ...] = ()
-    """Those whose answers it can change. They come from its entry in the catalogue."""
+    """The questions whose answers the finding can change. They come from its entry in the catalogue."""
     endangers_instead: tuple[RequestAction, ...] | None = None
     """For a case that differs from the others of its row, such as a team that has a link left."""
 

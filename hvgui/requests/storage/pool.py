@@ -140,7 +140,7 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
     resiliency: Resiliency | None = None
     """None: a three-way mirror, or a two-way mirror on two nodes."""
     mirror_share: float = USUAL_MIRROR_SHARE
-    """The share of its size that is a mirror, with mirror-accelerated parity."""
+    """The share of the volume's size that is a mirror, with mirror-accelerated parity."""
     thin: bool = False
     """Whether the volume takes space of the pool only as it fills. It may then be larger than the pool."""
 

@@ -107,7 +107,7 @@ class NewVm(JoinedRequest, frozen=True, tag="new-vm"):
     network: NetworkId | None = None
     """None: the adapter isn't connected."""
     size_bytes: int = 60 * GIB
-    """The size of its disk. 0: it gets no disk."""
+    """The size of the VM's disk. 0: it gets no disk."""
     is_fixed: bool = False
     """Whether the disk's file is written in full at once."""
     volume: VolumeId | None = None

@@ -164,7 +164,7 @@ class StartVm(VmRequest, frozen=True, tag="start"):
         return super().own_problems(cluster)
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        """Check that its owner is up and has enough memory. VMs of sets before its own start first."""
+        """Check that the VM's owner is up and has enough memory. VMs of sets before its own start first."""
         problems = (*shrinking_problems(vm, vm.memory.settings), *start_problems(cluster, vm))
         if not blockers(problems):
             problems += tuple(written_parent_warnings(cluster, vm))

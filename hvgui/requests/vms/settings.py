@@ -516,7 +516,7 @@ class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-se
     title_text = "Change the integration services of {vm}"
 
     off: tuple[IntegrationService, ...] = ()
-    """Those that are turned off."""
+    """The services that are turned off."""
     entered: tuple[str, ...] = ()
     """The keys of the values that were given: see `core/entered.py`."""
 

@@ -29,7 +29,7 @@ class Scene:
     """Plays in the real window, and writes its pictures into a folder."""
 
     PICTURES: ClassVar[tuple[str, ...]]
-    """The names of its files, without extension."""
+    """The names of the scene's files, without extension."""
 
     def __init__(self, app: Application, into: Path, folder: Path) -> None:
         self._app = app

@@ -139,7 +139,7 @@ class HealthCheck(NamedTuple):
 
     title: str
     finds: tuple[str | FaultRule, ...]
-    """The kinds of its findings: a rule for a reported fault, or else how the keys begin."""
+    """The kinds of the check's findings: a rule for a reported fault, or else how the keys begin."""
     needs: tuple[Topic, ...]
     """If the query for one of these fails, a finding may go unseen, and its questions are unknown."""
     validate: str | None

@@ -11,7 +11,7 @@ class ReadTarget(enum.Enum):
     """What hvgui is reading, which decides on the remedy of a failure."""
 
     CLUSTER = enum.auto()
-    """Also a name that hasn't answered yet."""
+    """A cluster, or a name that hasn't answered yet."""
     HOST = enum.auto()
     """Another computer, which has no cluster."""
     THIS_COMPUTER = enum.auto()

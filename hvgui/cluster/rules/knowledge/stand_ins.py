@@ -36,7 +36,7 @@ class StandIns:
 
     # Of storage
     volume_bytes: int = TIB
-    """Also for a file share."""
+    """The size of a volume or a file share."""
     volume_used_bytes: int = 0
     cluster_disk_bytes: int = 100 * GIB
     pool_drives_per_node: int = USUAL_DRIVES

@@ -57,7 +57,7 @@ class Workload(msgspec.Struct, frozen=True):
     disk_iops: LoadCurve
     network_bytes_per_second: LoadCurve
     data_gib: tuple[int, ...] = ()
-    """Sizes of its data disk. Empty: it has only a system disk."""
+    """Sizes of the workload's data disk. Empty: it has only a system disk."""
     connections: int = 0
     priority: Priority = Priority.MEDIUM
     desktop: bool = False

@@ -362,7 +362,7 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
     gain: float = 1.0
     max_bytes_per_second: float | None = None
     is_inside_array: bool = False
-    """These three are its `offload`, which is decided when it begins. None: there is no maximum."""
+    """These three fields are the merge's `offload`, which is decided when it begins. None: there is no maximum."""
 
     @property
     def offload(self) -> Offload:

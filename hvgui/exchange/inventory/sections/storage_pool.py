@@ -87,7 +87,7 @@ class _Job(NamedTuple):
     """A repair that hasn't finished."""
 
     disk: str
-    """The name of its virtual disk in lower case, if it's known."""
+    """The name of the repair's virtual disk in lower case, if it's known."""
     is_running: bool
     total_bytes: float
     left_bytes: float

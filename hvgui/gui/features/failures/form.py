@@ -33,7 +33,7 @@ from hvgui.requests.nodes.random_failures import StartChaos
 
 _RETURNS_SECONDS = (30.0, 120.0, 600.0, 3_600.0)
 _WITHOUT_RETURN = (modes.HANG, modes.SERVICE, modes.RANDOM)
-"""These end by themselves."""
+"""The failure modes that end by themselves."""
 _CLICKABLE = (modes.POWER, modes.HANG, modes.SERVICE, modes.PLACE, modes.LINK, modes.PATH, modes.DRIVE)
 _HINTS = {
     **dict.fromkeys(_CLICKABLE, "Or click a node in the picture."),

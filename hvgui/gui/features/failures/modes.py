@@ -45,7 +45,7 @@ class FailureMode:
     """One way in which something fails."""
 
     id: str
-    """The ID of its page in `commands.MODE_PAGES`."""
+    """The ID of the mode's page in `commands.MODE_PAGES`."""
     group: FailureGroup
     title: str
     caption: str

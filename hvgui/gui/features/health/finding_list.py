@@ -83,7 +83,10 @@ class FindingGroup(QWidget):
         return line, button
 
     def set_findings(self, findings: Sequence[HealthFinding]) -> None:
-        """Replace its findings. A long list folds the same fault on further VMs, or it would bury the others."""
+        """Replace the group's findings.
+
+        A long list folds the same fault on further VMs, or it would bury the others.
+        """
         self.findings = findings
         self._alike = {}
         for finding in findings:

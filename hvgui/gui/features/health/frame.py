@@ -56,7 +56,7 @@ class PartFrame(QWidget):
         self._fit_row()
 
     def event(self, event: QEvent) -> bool:
-        """Follow its width, and the width that the controls need."""
+        """Follow the frame's width, and the width that the controls need."""
         if event.type() in (QEvent.Type.Resize, QEvent.Type.LayoutRequest):
             self._fit_row()
         return super().event(event)

@@ -92,7 +92,7 @@ class HealthPage(QWidget):
         side.setLayout(vbox(self.outage, self.since, (self.basis, 1), margins=0, spacing=_GAP))
         self._side.set_content(side)
         self.what_if: WhatIfPanel | None = None
-        """Built when it's first shown, like the next two."""
+        """The What if panel, built when it's first shown, like the next two."""
         self.votes: VotesPanel | None = None
         self.validation: ValidationPanel | None = None
         below = hbox((self.list, 1), self._side, spacing=_GAP)

@@ -113,7 +113,7 @@ class LatestOutagePanel(SidePanel):
 
     @property
     def key(self) -> str:
-        """The key of its incident."""
+        """The key of the panel's incident."""
         if self._outage is None:
             return ""
         return self._outage.key
@@ -139,7 +139,7 @@ class BasisLine(NamedTuple):
     tone: Tone
     explanation: str
     link: str
-    """The name of its link: `import notes`, `correct`, `inputs` or `basis`."""
+    """The name of the line's link: `import notes`, `correct`, `inputs` or `basis`."""
     about: object = None
 
 

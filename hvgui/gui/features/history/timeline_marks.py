@@ -193,12 +193,12 @@ class MarkGroup(msgspec.Struct, frozen=True):
     """One mark or group as drawn."""
 
     x: int
-    """The pixel of its first mark."""
+    """The pixel of the group's first mark."""
     last_x: int
     look: MarkLook
     count: int
     right: int
-    """The pixel where it ends, including its number."""
+    """The pixel where the group ends, including its number."""
 
     def covers(self, x: float) -> bool:
         """Return whether the pointer is over it."""

@@ -57,7 +57,7 @@ class StorageComparison(AnswerPage):
         self._vm = vm
         self._own_variant = variant_of(cluster.record(), cluster.vms[vm])
         self.forecasts: list[Forecast] = []
-        """Those that have arrived, in the order of `_WAYS`."""
+        """The forecasts that have arrived, in the order of `_WAYS`."""
         self.bars = BarChart("live blackouts", tr("Blackout of a live migration"), _BARS, self)
         self.quick = WrappedLabel(parent=self, tone=Ink.MUTED, name="quick blackouts")
         self._owner = cluster.nodes[cluster.vms[vm].owner].name

@@ -69,7 +69,7 @@ class Machine:
 
     box: QRectF
     line: QLineF | None
-    """None if it has a dedicated network."""
+    """The device's line. None if it has a dedicated network."""
     role: str
     """`storage`, `client` or `domain controller`."""
 

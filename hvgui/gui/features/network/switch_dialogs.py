@@ -97,7 +97,7 @@ class SwitchFields:
 
     @property
     def adapters(self) -> tuple[str, ...]:
-        """The members of its team."""
+        """The members of the switch's team."""
         names = (name.strip() for name in self.team.value.split(","))
         return tuple(name for name in names if name) if self.is_external else ()
 

@@ -140,7 +140,7 @@ class LabCards(CardsView):
             self._places.note(view.time_ns, self.placed)
 
     def _follow_last_failure(self) -> None:
-        """Give its VMs the colors that they have in its dialog."""
+        """Give the last failure's VMs the colors that they have in its dialog."""
         failures = (job for job in reversed(jobs_in(self._view.bridge)) if TaskKind.FAILOVER in job.task_kinds)
         job = next((job for job in failures if job.phase is not JobPhase.DRAFTING), None)
         if job is None:

@@ -51,7 +51,7 @@ class News:
         self._looked_ns = 0
 
     def of_outages(self, outages: Sequence[IncidentAccount], now_ns: int) -> list[IncidentAccount]:
-        """Return those that are news: once when a node or a VM fails, and again for each further node."""
+        """Return the news about outages: once when a node or a VM fails, and again for each further node."""
         news = []
         for outage in outages:
             if not (outage.nodes or outage.vms) or _last_failure_ns(outage) < self._since_ns:
@@ -159,7 +159,7 @@ class Notifier(QObject):
 
     @property
     def _outages(self) -> tuple[IncidentAccount, ...]:
-        """Those up to the present, also while the past is shown."""
+        """The outages up to the present, also while the past is shown."""
         status = self._bridge.following
         if status is None or status.what_happened is None:
             return ()

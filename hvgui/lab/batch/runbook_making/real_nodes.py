@@ -23,7 +23,7 @@ class RealNodes:
 
     def __init__(self, first: Cluster) -> None:
         self._kept_down = {node.id for node in first.nodes.values() if node.state is NodeState.DOWN}
-        """Those that were down at the start, or that a step has stopped."""
+        """The nodes that were down at the start, or that a step has stopped."""
         self._paused = {node.id for node in first.nodes.values() if node.state is NodeState.PAUSED}
         self._has_failures = False
         self.only_paused_in_lab: set[NodeId] = set()

@@ -106,7 +106,7 @@ class _ReplayedRequest(msgspec.Struct):
     times_ns: list[tuple[int, int]] = msgspec.field(default_factory=list)
     """When each step of a maintenance began and ended."""
     pauses: NodeId | None = None
-    """The node that it pauses, if that wasn't paused yet."""
+    """The node that the request pauses, if that wasn't paused yet."""
     seconds_alone: float | None = None
     """How long the request takes by itself, if it overlapped with another request on its VM."""
     guards_for_later: list[tuple[_ReplayedRequest, tuple[str, ...]]] = msgspec.field(default_factory=list)
@@ -114,7 +114,7 @@ class _ReplayedRequest(msgspec.Struct):
     needs: list[tuple[_ReplayedRequest, str]] = msgspec.field(default_factory=list)
     """The earlier requests that it depends on, each with the reason."""
     number: int = 0
-    """The number of its first step, once the steps are listed."""
+    """The number of the request's first step, once the steps are listed."""
 
 
 class _RunningRequest(msgspec.Struct, eq=False):
@@ -124,7 +124,7 @@ class _RunningRequest(msgspec.Struct, eq=False):
     request: Request
     before: Cluster
     vm: VmId | None
-    """The VM that it affects or creates."""
+    """The VM that the request affects or creates."""
 
 
 class _Maintenance(msgspec.Struct):
@@ -191,7 +191,7 @@ class RunbookReplay:
         self.unfinished: list[str] = []
         """The titles of the requests that are left out because they are still in progress."""
         self.failed_nodes: set[NodeId] = set()
-        """Those whose failure a maintenance plan has simulated."""
+        """The nodes whose failure a maintenance plan has simulated."""
 
     def go_through(self, part: HistoryPart, end_ns: int, *, continues: bool) -> None:
         """Replay a part. `continues`: another one follows, so work in progress gets the time to finish."""

@@ -84,13 +84,13 @@ class LoggedFailure:
     """For a node, this is its `node_key`."""
     began_ms: int
     first_signs: list[LogEntry]
-    """The entries by which it was noticed. Reading the failed node's own log later adds none."""
+    """The entries by which the failure was noticed. Reading the failed node's own log later adds none."""
     cause: IncidentCause = IncidentCause.UNKNOWN
     ended_ms: int | None = None
     states: list[LoggedState] = field(default_factory=list)
     evidence: list[LogEntry] = field(default_factory=list)
     interruptions: dict[LoggedInterruption, None] = field(default_factory=dict)
-    """The VMs that it has stopped, as an ordered set."""
+    """The VMs that the failure has stopped, as an ordered set."""
     stop_code: int = 0
     requested_by: str = ""
     reached_from: str = ""
@@ -99,7 +99,7 @@ class LoggedFailure:
     role: str = ""
     # The following fields only apply to nodes.
     roles: list[LoggedInterruption] = field(default_factory=list)
-    """The interruptions of its roles that aren't VMs."""
+    """The interruptions of the roles that aren't VMs."""
     left_ms: int | None = None
     """When the node's Cluster service stopped in an orderly way."""
     cluster_stop: ClusterStop | None = None

@@ -24,7 +24,7 @@ _FAILOVER_PERIOD_MS = 7 * 60 * MINUTE_MS
 """By default, the cluster leaves a role that it has given up alone for 6 hours."""
 _WITH_WITNESS_MS = 2 * MINUTE_MS
 _WITHOUT_CLIENTS = re.compile(r"cluster group|available storage|[0-9a-f-]{36}")
-"""These move whenever their node is lost. The group of a volume has an ID for its name."""
+"""Roles that move whenever their node is lost. The group of a volume has an ID for its name."""
 
 
 @dataclass

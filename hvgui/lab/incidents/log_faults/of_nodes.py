@@ -22,7 +22,7 @@ _FAULT_OF_EVENT: dict[tuple[str, int], BadState] = {
     (EventProvider.STORAGE, 98): BadState.FILE_SYSTEM_ERRORS,
     (EventProvider.CLUSTER, 1135): BadState.NODE_REMOVED,
 }
-"""These count in any form, because the section `errorLogs` has them without their fields."""
+"""Events that count in any form, because the section `errorLogs` has them without their fields."""
 _NO_LOGON_RIGHT = ("80070569", "%%2147943785")
 _MANY_STALLS = 10
 """From this many retries and harmless pauses in a week on, they are a fault. It's our own estimate."""

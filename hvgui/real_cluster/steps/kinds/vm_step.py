@@ -71,7 +71,7 @@ class StepRow:
 
     # Its evidence
     state: VmState | None = None
-    """The state that it leads to."""
+    """The state that the request leads to."""
     settings: tuple[FactSubject, ...] = ()
     """The subjects that are compared between before and after the rehearsal."""
     merges: bool = False

@@ -49,7 +49,7 @@ class BalanceJob(Job[BalanceDraft]):
     again_text = "&Plan again"
 
     halted = Signal()
-    """Emitted when it has ended, or has begun to wait for the user."""
+    """Emitted when the job has ended, or has begun to wait for the user."""
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)

@@ -110,7 +110,7 @@ class StudyExport(QObject):
             self._write_report(self._run.report, self._run.cluster, str(path), is_viewed=True)
 
     def _write_report(self, report: WhatIfReport, cluster: Cluster, path: str, *, is_viewed: bool = False) -> None:
-        """Write it on a thread, because it may be large."""
+        """Write the report on a thread, because it may be large."""
         if self._work.is_busy:
             self._context.window.show_message(tr("The last report is still being written. Try again."), Rating.WARNING)
             return

@@ -53,12 +53,12 @@ class HappenedEntry(NamedTuple):
     blind_spots: tuple[BlindSpot, ...] = ()
     is_new: bool = False
     age: str = ""
-    """Follows its time, such as `4 h before the lab began`."""
+    """The text after the entry's time, such as `4 h before the lab began`."""
     is_in_lab_time: bool = False
 
     @property
     def account(self) -> IncidentAccount | None:
-        """The latest of its incidents. None for a remark."""
+        """The latest of the entry's incidents. None for a remark."""
         if isinstance(self.subject, IncidentSeries):
             return self.subject.latest
         return None

@@ -78,7 +78,7 @@ class MeasuredMigration:
 
     @property
     def longest_seconds(self) -> float:
-        """The longest of its time so far, its forecast, and what the readings let one expect."""
+        """The longest of the migration's time so far, its forecast, and what the readings let one expect."""
         seconds = max(self.seconds, self.expected_seconds or 0.0)
         if self.forecast is None:
             return seconds

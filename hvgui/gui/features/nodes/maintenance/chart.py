@@ -34,7 +34,7 @@ class MaintenanceChart(SpotChart):
     """Shows the steps of each node over time. Its height follows from the rows, and its signals name a node."""
 
     laid_out = Signal()
-    """Emitted when its height may have changed."""
+    """Emitted when the chart's height may have changed."""
 
     def __init__(self, title: str = "") -> None:
         super().__init__("maintenance_chart", title or tr("Maintenance schedule"))

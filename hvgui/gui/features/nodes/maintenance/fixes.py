@@ -37,7 +37,7 @@ class LabFix:
 
     @property
     def label(self) -> str:
-        """The text of its button."""
+        """The text of the fix's button."""
         return tr("{fix}", fix=self.fix.label + "..." * bool(self.fix.question))
 
     @property

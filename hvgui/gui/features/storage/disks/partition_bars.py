@@ -73,7 +73,7 @@ class PartLook(enum.Enum):
 
     VOLUME = enum.auto()
     UNALLOCATED = enum.auto()
-    """Also what is offline, or wasn't read."""
+    """Unallocated space, and what is offline, or wasn't read."""
     COMING = enum.auto()
     ARRIVED = enum.auto()
 

@@ -49,7 +49,7 @@ class ChainStep:
     disks: tuple[VirtualDisk, ...] = ()
     """The files that hold this state."""
     detached: tuple[VirtualDisk, ...] = ()
-    """Those that stay if it's lost, because they were added after the last checkpoint."""
+    """The disks that stay if this step is lost, because they were added after the last checkpoint."""
     files: tuple[ChainStep | None, ...] = ()
     """The boxes below it, one row for each disk. None: it doesn't have that disk."""
 

@@ -87,7 +87,7 @@ class CheckpointJob(RequestJob):
 
     @property
     def vm(self) -> VirtualMachine:
-        """The first of its VMs that still exists."""
+        """The first of the job's VMs that still exists."""
         return next(self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms)
 
     # The picture
@@ -383,7 +383,7 @@ class DeleteCheckpointJob(CheckpointJob):
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = (), checkpoint: int = 0) -> None:
         super().__init__(bridge, vms, checkpoint)
         self._merge: Task | None = None
-        """The latest of its merges."""
+        """The latest of the job's merges."""
 
     @property
     def verb(self) -> str:

@@ -56,7 +56,7 @@ class ExportDraft(Draft):
     """What the Export form asks for. Its requests only record the exports, once their files are written."""
 
     exports: tuple[PlannedExport, ...] = ()
-    """Those that aren't possible too."""
+    """All exports, including those that aren't possible."""
     folder: Path = Path()
     has_holes: bool = True
     """Whether the folder can store sparse files."""

@@ -188,7 +188,7 @@ class ImportedVm:
 
     @property
     def size_bytes(self) -> int:
-        """The size of its files, or 0 if that isn't known."""
+        """The size of the VM's files, or 0 if that isn't known."""
         if self.record is None:
             return 0
         return files_bytes(self.record)

@@ -89,7 +89,7 @@ class DiskEntry(msgspec.Struct, frozen=True):
 
     @property
     def needed_bytes(self) -> int:
-        """The space that its files take at first."""
+        """The space that the entry's files take at first."""
         if not self.has_size:
             return 0
         return self.count * first_file_bytes(self.kind, self.size_bytes)
