@@ -19,6 +19,7 @@ from pictures.failures import FailureScene, IncidentScene, PoolScene
 from pictures.following import FollowingScene
 from pictures.four_dialogs import FourDialogsScene
 from pictures.node import NodeScene
+from pictures.other_conditions import OtherConditionsScene
 from pictures.overview import OverviewScene
 from pictures.scene import Scene
 from pictures.tour import TourScene
@@ -200,6 +201,7 @@ SCENES: tuple[type[Scene], ...] = (
     OverviewScene,
     ContextMenuScene,
     FourDialogsScene,
+    OtherConditionsScene,
     TourScene,
     FollowingScene,
 )

@@ -5,8 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
-from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, san_ref, vm_ref
-from hvgui.gui.settings.window import SettingsWindow
+from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, san_ref
 from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
@@ -17,7 +16,7 @@ from pictures.scene import Scene
 class FailureScene(Scene):
     """Looks at what failures would do to Medium business, and then lets a node fail."""
 
-    PICTURES = ("networks", "drain", "failure-forecast", "site-forecast", "what-if", "outage", "failover", "quorum")
+    PICTURES = ("networks", "drain", "failure-forecast", "site-forecast", "what-if", "outage", "quorum")
 
     def play(self) -> None:
         """Take the pictures."""
@@ -36,8 +35,6 @@ class FailureScene(Scene):
         self._take_failure("site-forecast")
         panes.reveal(cluster)
         self._take_what_if(panes)
-        panes.reveal(vm_ref(next(vm.id for vm in bridge.cluster.vms.values() if vm.owner == node.id)))
-        self._take_failover_settings()
 
         panes.show_tab(cluster, panes.details.overview.objectName())
         bridge.session.submit(CrashNode(node=node.id)).result()
@@ -74,14 +71,6 @@ class FailureScene(Scene):
         self._settle(1000)
         self._take("what-if", panes.page)
         self._app.window.registry.actions["cluster.health"].trigger()
-
-    def _take_failover_settings(self) -> None:
-        window = self._open("vm.settings", SettingsWindow)
-        window.resize(960, 648)
-        window.show_page("failover")
-        self._settle(600)
-        self._take("failover", window)
-        window.reject()
 
 
 class PoolScene(Scene):
