@@ -554,6 +554,8 @@ class Chart(Graph, QWidget):
             _, values = cut_to(in_view, self.shown_span, stepped=False)
             if len(values):
                 courses.append(_course_text(name, *map(text_of, (values[0], values[-1], values.max()))))
+        if courses and self.axis.zoom is not None:
+            return tr("in the zoomed part, {courses}", courses="; ".join(courses))
         return "; ".join(courses)
 
     # Qt functions

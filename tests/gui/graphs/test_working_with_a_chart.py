@@ -256,3 +256,9 @@ def test_chart_without_an_owner_ends_without_the_garbage_collector(qtbot: QtBot)
     point_into(made[0], 0.5)
     alive = weakref.ref(made.pop())
     assert alive() is None
+
+
+def test_words_say_when_they_only_cover_a_zoomed_part(chart: LiveChart) -> None:
+    assert chart.in_words().startswith("Used from 0 to 60")
+    chart.zoom_to(20.0, 40.0)
+    assert chart.in_words() == "in the zoomed part, Used from 20 to 40"

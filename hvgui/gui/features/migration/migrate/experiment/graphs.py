@@ -107,7 +107,7 @@ class ExperimentGraphs(MigrationCharts):
         if forecast is not real:
             runs.append(_make_run(real, conditions, cluster.profile.timings))
             if all(scale.read(conditions) != scale.read(route.real) for scale in SCALES):
-                runs[-1] = replace(runs[-1], name=tr("Real"))  # Four values wouldn't fit into one row.
+                runs[-1] = replace(runs[-1], name=tr("Unchanged"))  # Four values wouldn't fit into one row.
         _, self._until_seconds = steady_span(0.0, max(run.seconds for run in runs))
         self._draw_passes(vm, runs)
         self._draw_memory(runs)
