@@ -192,14 +192,14 @@ def test_experiment_makes_way_for_the_form_when_the_target_fails(user: Newcomer)
 def test_imported_cluster_keeps_its_marks_and_takes_no_invented_value(qtbot, furnished, tmp_path) -> None:
     user = Newcomer(qtbot, furnished(barely_read_record(tmp_path)))
     _, view = open_experiment(user)
-    assert "That assumes a network of 1 Gbit/s and memory writes of" in view.answer.brief.outcome
+    assert "hvgui assumes a network of 1 Gbit/s and memory writes of" in view.answer.brief.outcome
 
     view.set_value(LINK_SPEEDS, 100 * GIGABIT)
     wait_for_forecast(user, view)
 
     assert view.use.isHidden()
     assert view.experiment.shown.time_range.guess is Guess.MIGRATION_SPEED
-    user.until(lambda: "That assumes memory writes of" in view.answer.brief.outcome)
+    user.until(lambda: "hvgui assumes memory writes of" in view.answer.brief.outcome)
     assert view.graphs.memory.curves[0].edges
     assert MARK in view.speed.note.text()
 

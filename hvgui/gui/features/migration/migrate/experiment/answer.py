@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskState
@@ -59,7 +61,8 @@ def answer_experiment(job: MigrateJob, forecast: ExperimentForecast, real: Exper
 
 
 def _keep_warnings(job: MigrateJob, tried: MigrationConditions, real: MigrationConditions) -> Iterator[Remark]:
-    problems = job.draft.problems
+    """Return the draft's warnings. Their remedies stay in the form, because here they would crowd out the figures."""
+    problems = tuple(replace(problem, remedy="") for problem in job.draft.problems)
     if tried.link_bytes_per_second != real.link_bytes_per_second:
         problems = tuple(problem for problem in problems if problem.code not in _ABOUT_REAL_SPEED)
     return remarks_of(problems, Assessment())
@@ -75,7 +78,7 @@ def _name_assumptions(cluster: Cluster, task: Task, tried: MigrationConditions, 
         guesses.append(tr("memory writes of {rate}", rate=format_rate(real.write_bytes_per_second)))
     if not guesses:
         return ""
-    return tr("That assumes {guesses}.", guesses=list_names(guesses))
+    return tr("hvgui assumes {guesses}.", guesses=list_names(guesses))
 
 
 def _answer_without_success(forecast: ExperimentForecast) -> Brief:
