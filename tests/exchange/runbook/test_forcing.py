@@ -51,6 +51,17 @@ QUESTIONS = {
     "Stop-Process -Force": "End the Cluster service? It's only named in a comment on a simulated failure.",
 }
 """No script has `-AsJob`, which would answer the same questions as `-Force`."""
+_QUESTIONS_OF_FILES = {
+    "own_vms.ps1": {
+        "Stop-VM -TurnOff": "Cut its power? It has the test's random name, is in the test's folder, and has no guest.",
+        "Stop-VM -Force": "Turn it off although no guest answers? It's the same command.",
+        "Remove-VM -Force": "Delete this VM? The test has created it.",
+        "Get-ChildItem -Force": "List hidden files too? A link among them must be found.",
+        "Remove-Item -Force": "Delete hidden files too? The test has created the folder, and no VM or link needs it.",
+    },
+    "collector.py": {"-Force": "Overwrite the collector's output? It's a temporary file of hvgui."},
+}
+"""The answers that only hold in one file."""
 
 _SWITCH = re.compile(r"(?<![\w-])-(Force|TurnOff|AsJob)\b", re.IGNORECASE)
 _CMDLET = re.compile(r"\b[A-Z][a-z]+-[A-Z]\w+")
@@ -88,15 +99,29 @@ def _strings_of(file: Path) -> Iterator[str]:
             yield node.value
 
 
+def _sources_with_switches() -> Iterator[tuple[Path, str]]:
+    """Yield the code of each shipped script, and the strings of each module, that has a switch."""
+    for file in (*shipped_folder().rglob("*.ps*1"), *Path(hvgui.__file__).parent.rglob("*.py")):
+        text = file.read_text("utf-8")
+        if not any(switch in text.lower() for switch in ("-force", "-turnoff", "-asjob")):
+            continue
+        if file.suffix == ".py":
+            yield file, "\n".join(_strings_of(file))
+        else:
+            yield file, "\n".join(map(code_of, text.splitlines()))
+
+
 def test_every_switch_in_the_source_is_listed_with_its_question() -> None:
     found = Counter[str]()
-    for file in (shipped_folder() / "runbook").glob("*.ps1"):
-        found.update(_usages(file.read_text("utf-8")))
-    package = Path(hvgui.__file__).parent
-    for folder in ("requests", "exchange/runbook", "real_cluster/steps"):
-        for file in (package / folder).rglob("*.py"):
-            if _SWITCH.search(file.read_text("utf-8")):
-                found.update(_usages("\n".join(_strings_of(file)), _ASSEMBLED.get(file.name, "")))
+    unseen_files = set(_QUESTIONS_OF_FILES)
+    for file, text in _sources_with_switches():
+        usages = list(_usages(text, _ASSEMBLED.get(file.name, "")))
+        if file.name in _QUESTIONS_OF_FILES:
+            assert set(usages) == _QUESTIONS_OF_FILES[file.name].keys(), file
+            unseen_files.remove(file.name)
+        else:
+            found.update(usages)
+    assert not unseen_files
     assert found.keys() == QUESTIONS.keys()
     assert found["Stop-VM -Force"] == 2, "Only shut_down_guest writes that, and one row of the real steps allows it."
 
