@@ -23,7 +23,7 @@ function Invoke-Collector([string] $Collector, [string] $OutFile) {
     $Reader.Commands.Clear()
 }
 
-function Get-Globals { Microsoft.PowerShell.Management\Get-Item Variable:*, Function:* | ForEach-Object { $_.PSPath } }
+function Get-Globals { (Microsoft.PowerShell.Management\Get-Item Variable:*, Function:*).PSPath }
 
 . "$PSScriptRoot/mock_console.ps1"
 
@@ -41,9 +41,8 @@ while ($received = [Console]::In.ReadLine()) {
                 try { $null = . $question.script @given }
                 finally {
                     $WhatIfPreference, $ConfirmPreference, $PSDefaultParameterValues = $false, 'High', @{}
-                    @(Get-Globals).Where({ -not $globalsBefore.Contains($_) }) | ForEach-Object {
-                        Microsoft.PowerShell.Management\Remove-Item -LiteralPath $_ -Force -ErrorAction Ignore
-                    }
+                    $newGlobals = foreach ($globalPath in Get-Globals) { if (-not $globalsBefore.Contains($globalPath)) { $globalPath } }
+                    if ($newGlobals) { Microsoft.PowerShell.Management\Remove-Item -LiteralPath $newGlobals -Force -ErrorAction Ignore }
                 }
             }
             else { $null = & $question.script @given }

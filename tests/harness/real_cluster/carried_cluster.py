@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections import deque
 from concurrent.futures import Future
+from functools import partial
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -36,6 +38,7 @@ KINDS = (
     *("memory", "checkpoint", "add disk", "import"),
 )
 """Those of `request_of`. `row_cases.py` has all rows of the general step."""
+_RECENT_MOMENTS: deque[tuple[int, ClusterRecord, bytes]] = deque(maxlen=16)
 
 
 def twin_record() -> ClusterRecord:
@@ -45,6 +48,28 @@ def twin_record() -> ClusterRecord:
     return replace(record, vms=tuple(replace(vm, owner=0) if vm.id == 1 else vm for vm in vms))
 
 
+def calculate_here(session: FollowedSession, work) -> Future:
+    """Replace `calculate_on_present`, because a worker process would take longer to start than the test."""
+    last = session.follower.last
+    second = session.follower.clock.in_ns(last.reading.time_ms) // 10**9
+    answer = Future()
+    try:
+        answer.set_result(work(_saved_moment(last.record, second), lambda _: None))
+    except Exception as error:  # noqa: BLE001
+        answer.set_exception(error)
+    return answer
+
+
+def _saved_moment(record: ClusterRecord, second: int) -> bytes:
+    """Return the state of a reading. Making it is a third of a trial, and many trials begin with an equal one."""
+    for known_second, known_record, state in _RECENT_MOMENTS:
+        if known_second == second and known_record == record:
+            return state
+    state = saved_world.snapshot(world_of_moment(record, second))
+    _RECENT_MOMENTS.append((second, record, state))
+    return state
+
+
 class CarriedCluster:
     """`applied` has the requests that have reached the simulation through the practice cluster's sender."""
 
@@ -52,20 +77,10 @@ class CarriedCluster:
         self.source = source or SteppedSource(SimulatedCluster(twin_record()))
         self.simulated, self.applied = self.source.simulated, []
         self.session = FollowedSession(self.source, recording)
-        self.session.calculate_on_present = self._calculate_here
+        self.session.calculate_on_present = partial(calculate_here, self.session)
         self.gate = ChangeGate(self.session, sender or PracticeSender(self._apply))
         self.session.work()
         self.session.connected.result(0)
-
-    def _calculate_here(self, work):
-        """A worker process would take longer to start than the test."""
-        last, answer = self.session.follower.last, Future()
-        second = self.session.follower.clock.in_ns(last.reading.time_ms) // 10**9
-        try:
-            answer.set_result(work(saved_world.snapshot(world_of_moment(last.record, second)), lambda _: None))
-        except Exception as error:  # noqa: BLE001
-            answer.set_exception(error)
-        return answer
 
     def _apply(self, request_for):
         self.applied.append(request_for(self.simulated.world.cluster))

@@ -9,7 +9,7 @@ import contextlib
 import json
 import subprocess
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import Future
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -17,16 +17,15 @@ import pytest
 
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.engine.saving import saved_world
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, MeasuredLoads, NodeReading, VmReading
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.exchange.recording.step_records import RealStepKind
-from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.practice.simulated_cluster import DEFAULT_START_MS
 from hvgui.real_cluster.steps.self_test import course, own_vms, report, run
 from hvgui.real_cluster.steps.self_test.followed_host import FollowedHost
 from hvgui.real_cluster.steps.step_process import script_result
 from tests.harness.powershell.changing_host import ChangingHost
+from tests.harness.real_cluster.carried_cluster import calculate_here
 
 _END = "end of the script"
 _SERVER = f"""\
@@ -130,7 +129,7 @@ class _SteppedHost(FollowedHost):
     def __init__(self, served: ServedHost, *arguments: Any) -> None:
         super().__init__(*arguments, served, served)
         self._served = served
-        self.session.calculate_on_present = self._calculate_here
+        self.session.calculate_on_present = partial(calculate_here, self.session)
 
     def start_session(self) -> None:
         self.session.work()
@@ -139,16 +138,6 @@ class _SteppedHost(FollowedHost):
         self.session.work()
         self._served.poll()
         self.session.work()
-
-    def _calculate_here(self, work):
-        last = self.session.follower.last
-        second = self.session.follower.clock.in_ns(last.reading.time_ms) // 10**9
-        answer = Future()
-        try:
-            answer.set_result(work(saved_world.snapshot(world_of_moment(last.record, second)), lambda _: None))
-        except Exception as error:  # noqa: BLE001
-            answer.set_exception(error)
-        return answer
 
 
 @contextlib.contextmanager
