@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.exchange.runbook.guards import count_is, each_of, value_is
 from hvgui.exchange.runbook.plan import ONE
-from hvgui.requests.core.powershell import get_drive, quoted, where_id_is
+from hvgui.requests.core.powershell import get_drive, quoted, stop_if, where_id_is
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.storage.expand_disk import ExpandDisk
@@ -54,6 +54,11 @@ def is_left_alone_by_others(vm: VirtualMachine) -> Iterator[str]:
     """Yield the guards that no backup is working on a VM, and that it's no replica."""
     yield "Assert-NoBackup $vm"
     yield value_is(f"The replication mode of {vm.name}", "$vm.ReplicationMode", ["None", "Primary"], "-OneOf")
+
+
+def has_run_for(vm: VirtualMachine, seconds: int) -> str:
+    """Return the guard that nobody has reset a VM just now, which no reading may have shown yet."""
+    return stop_if(f"$vm.Uptime.TotalSeconds -lt {seconds}", f"{vm.name} has just been restarted.")
 
 
 def refresh_command(vm: VirtualMachine) -> str:

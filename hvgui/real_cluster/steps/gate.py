@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import (
     RealStepKind,
     RealStepState,
@@ -33,7 +34,7 @@ from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together
 from hvgui.real_cluster.steps.cautions import earlier_step_warning, steps_in_the_way
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for, kind_of
-from hvgui.real_cluster.steps.outdating import ForecastBasis, is_as_confirmed, is_no_worse
+from hvgui.real_cluster.steps.outdating import ForecastBasis, has_restarted, is_as_confirmed, is_no_worse
 from hvgui.real_cluster.steps.permission import NOT_ALLOWED, Permission
 from hvgui.real_cluster.steps.proposal import (
     StepProposal,
@@ -57,7 +58,7 @@ class _ProposalBasis(NamedTuple):
     """What a proposal was made from."""
 
     proposal: StepProposal
-    read_ms: int
+    reading: LightReading
     cluster: Cluster
     values: Mapping[str, str]
     configuration: ClusterRecord
@@ -298,7 +299,7 @@ class ChangeGate:
         remarks = (*self._warnings(proposal, cluster), *proposal.step.remarks)
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks))
         if not query.is_preview and query.answer is self._newest and not query.answer.cancelled():
-            self._unsent = _ProposalBasis(proposal, last.reading.time_ms, cluster, query.values, last.configuration)
+            self._unsent = _ProposalBasis(proposal, last.reading, cluster, query.values, last.configuration)
         resolve_future(query.answer, proposal)
 
     def _warnings(self, proposal: StepProposal, cluster: Cluster) -> Iterator[str]:
@@ -343,7 +344,7 @@ class ChangeGate:
     def _recheck(self, basis: _ProposalBasis) -> tuple[Update, Cluster, str]:
         """Repeat all checks. Returns the last reading, its cluster, and any change that calls for a new forecast."""
         last, cluster = self._checked_reading(basis.proposal.requests)
-        if self._age_ms(basis.read_ms) > MAX_FORECAST_AGE_MS:
+        if self._age_ms(basis.reading.time_ms) > MAX_FORECAST_AGE_MS:
             raise LabError("Nothing was sent, because the forecast is more than two minutes old. Check again.")
         other_change = ""
         for request in basis.proposal.requests:
@@ -352,6 +353,9 @@ class ChangeGate:
             if change := earlier.refusing_change(now):
                 raise _outdated_by(change)
             other_change = other_change or earlier.other_change(now)
+        if basis.proposal.loss and has_restarted(basis.proposal.goal.vm, basis.reading, last.reading):
+            # A colleague may have reset the same hanging VM, which is now starting.
+            raise _outdated_by("the VM has been restarted")
         if last.configuration is not basis.configuration and kind_of(basis.proposal.goal).is_forecast:
             # Any setting may matter, such as a new rule on another VM.
             other_change = other_change or "other settings have been read"
@@ -386,7 +390,7 @@ class ChangeGate:
                 raise LabError(sequence.why_stopped)
             if sequence.confirmed is None or not is_as_confirmed(fresh, confirmed, sequence.confirmed):
                 raise LabError("A new forecast differs from the one that you confirmed.")
-            basis = _ProposalBasis(fresh, last.reading.time_ms, cluster, {}, last.configuration)
+            basis = _ProposalBasis(fresh, last.reading, cluster, {}, last.configuration)
             newest, _, _ = self._recheck(basis)  # The forecast has taken a moment.
             self._send(fresh, newest, answer, sequence.place_of_next())
 

@@ -17,9 +17,11 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.names import list_names
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.steps.cautions import migrations_on
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for
 from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.vm_facts import SAME_START_MS, start_time_ms
 from hvgui.requests.core.needs import UnreadFact
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import Request
@@ -130,6 +132,15 @@ def _storage_troubles(cluster: Cluster) -> Iterator[_StorageTrouble]:
             yield _StorageTrouble(lun.id, "down", lun.name)
     if not cluster.quorum.share_up:
         yield _StorageTrouble(0, "witness", "the witness")
+
+
+def has_restarted(vm_id: str, earlier: LightReading, later: LightReading) -> bool:
+    """Return whether a VM's uptime has begun anew between two readings. Its state doesn't show a reset."""
+    earlier_ms = start_time_ms(vm_id, earlier)
+    later_ms = start_time_ms(vm_id, later)
+    if earlier_ms is None or later_ms is None:
+        return False
+    return later_ms > earlier_ms + SAME_START_MS
 
 
 def is_no_worse(fresh: StepProposal, confirmed: StepProposal) -> bool:

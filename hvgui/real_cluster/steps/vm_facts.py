@@ -12,6 +12,7 @@ from hvgui.cluster.records.snapshots import by_id, shown, shown_parent
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import FactSubject, StepFact, changed_facts, memory_values
 from hvgui.real_cluster.steps.evidence import GoalInReading
 
@@ -127,6 +128,11 @@ def read_fact(fact: StepFact, seen: GoalInReading) -> str | None:
     if seen.configured_vm is None:
         return None
     return setting_values(fact.subject, seen.configured_cluster, seen.configured_vm).get(fact.part, "")
+
+
+def start_time_ms(vm_id: str, reading: LightReading) -> int | None:
+    """Return when a VM was started. None: it doesn't run, or its uptime wasn't read."""
+    return next((vm.started_ms for vm in reading.vms if vm.id == vm_id), None)
 
 
 def _has_restarted(fact: StepFact, seen: GoalInReading) -> bool:

@@ -372,6 +372,8 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
 
     takes_first: bool = False
     """Whether to take a snapshot of the current state first."""
+    name: str = ""
+    """The name of that new snapshot. Empty: the VM's name and the moment."""
 
     def title(self, cluster: Cluster) -> str:
         first = "Take a snapshot and apply" if self.takes_first else "Apply"
@@ -380,7 +382,7 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         snapshot = by_id(vm.snapshots)[self.snapshot]
         if self.takes_first:
-            yield from TakeSnapshot(self.vm).problems_of(cluster, vm)
+            yield from TakeSnapshot(self.vm, self.name).problems_of(cluster, vm)
         elif vm.state not in _CAN_APPLY_STATES:
             yield Problem(
                 "wrong-state",
@@ -411,10 +413,10 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         yield starting(vm, vm.owner)
 
     def statements(self, cluster: Cluster) -> str:
-        return self._commands(cluster, "")
+        return self._commands(cluster, self.name.strip())
 
     def statements_at(self, cluster: Cluster, now_ns: int) -> str:
-        return self._commands(cluster, default_name(vm_name(cluster, self.vm), now_ns))
+        return self._commands(cluster, self.name.strip() or default_name(vm_name(cluster, self.vm), now_ns))
 
     def _commands(self, cluster: Cluster, name: str) -> str:
         by_hand = "Select Apply."

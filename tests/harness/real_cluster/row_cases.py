@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
@@ -125,6 +125,66 @@ CASES = {
     ),
 }
 """The copy isn't a row, but goes through the same faults."""
+_TREE = (
+    lambda vm: TakeSnapshot(vm.id, "Root"),
+    *_TWINS,
+    lambda vm: ApplySnapshot(vm.id, vm.snapshots[0].id),
+    lambda vm: TakeSnapshot(vm.id, "Other branch"),
+)
+
+
+def _has_checkpoints(*names: str) -> Callable[[VirtualMachine, VirtualMachine], bool]:
+    return lambda vm, _: tuple(checkpoint.name for checkpoint in vm.snapshots) == names
+
+
+def _variant(kind: Kind, **changes: Any) -> tuple[Kind, RowCase]:
+    return kind, CASES[kind]._replace(**changes)
+
+
+VARIANTS = {
+    "delete a branch": _variant(
+        Kind.DELETE_CHECKPOINT,
+        request=lambda vm: DeleteSnapshot(vm.id, vm.snapshots[1].id, subtree=True),
+        has_result=_has_checkpoints("Root", "Other branch"),
+        first=_TREE,
+    ),
+    "delete the whole tree": _variant(
+        Kind.DELETE_CHECKPOINT,
+        request=lambda vm: DeleteSnapshot(vm.id, vm.snapshots[0].id, subtree=True),
+        has_result=_has_checkpoints(),
+        first=_TREE,
+    ),
+    "delete a fork": _variant(
+        Kind.DELETE_CHECKPOINT,
+        request=lambda vm: DeleteSnapshot(vm.id, vm.snapshots[0].id),
+        has_result=lambda vm, _: vm.snapshots[0].is_deleted,
+        first=_TREE,
+    ),
+    "take one and apply": _variant(
+        Kind.APPLY_CHECKPOINT, request=lambda vm: ApplySnapshot(vm.id, vm.snapshots[0].id, takes_first=True)
+    ),
+    "turn off while paused": _variant(Kind.TURN_OFF, first=(lambda vm: PauseVm(vm.id),)),
+    "start while saved": _variant(Kind.START, first=(lambda vm: SaveVm(vm.id),)),
+    "replace a disc": _variant(
+        Kind.INSERT_ISO,
+        has_result=lambda vm, _: vm.dvd.path == ISO,
+        first=(lambda vm: SetDvdDrive(vm.id, ISO.replace("[2]", "[3]")),),
+    ),
+    "disconnect": _variant(
+        Kind.ADAPTER,
+        request=lambda vm: SetAdapter(vm.id, switch=""),
+        cmdlet="Disconnect-VMNetworkAdapter",
+        has_result=lambda vm, _: vm.adapters[0].network is None,
+    ),
+    "connect with a VLAN": _variant(
+        Kind.ADAPTER,
+        request=lambda vm: SetAdapter(vm.id, switch="Client", vlan=30),
+        cmdlet="Connect-VMNetworkAdapter",
+        has_result=lambda vm, _: vm.adapters[0].network is not None and vm.adapters[0].vlan == 30,
+        first=(lambda vm: SetAdapter(vm.id, switch=""),),
+    ),
+}
+"""Further requests of a row that have other commands, guards or facts than its case."""
 LOSING = (Kind.DELETE_CHECKPOINT, Kind.REVERT, Kind.APPLY_CHECKPOINT, Kind.TURN_OFF, Kind.RESET, Kind.FORCE_SHUT_DOWN)
 
 
@@ -133,11 +193,11 @@ def vm_with(guid: str, cluster: Cluster) -> VirtualMachine:
     return next(vm for vm in cluster.vms.values() if vm.guid.lower() == guid.lower())
 
 
-def make_ready(kind: Kind, simulated: SimulatedCluster, guid: str) -> None:
+def make_ready(case: RowCase, simulated: SimulatedCluster, guid: str) -> None:
     """Let somebody else start a VM, and then do what a row needs first."""
     cluster = simulated.world.cluster
     start = () if vm_with(guid, cluster).is_running else (lambda vm: StartVm(vm.id),)
-    for request_on in (*start, *CASES[kind].first):
+    for request_on in (*start, *case.first):
         outcome = simulated.apply(request_on(vm_with(guid, cluster)))
         assert outcome.accepted, outcome.problems
         while vm_with(guid, cluster).task is not None:

@@ -29,7 +29,7 @@ from tests.harness.powershell.mock_cluster import PWSH, MockCluster
 from tests.harness.powershell.mock_state import differences, state_of
 from tests.harness.powershell.program import WHY_NOT
 from tests.harness.real_cluster.carried_cluster import CarriedCluster, twin_record
-from tests.harness.real_cluster.row_cases import CASES, LOSING, make_ready, vm_with
+from tests.harness.real_cluster.row_cases import CASES, LOSING, VARIANTS, make_ready, vm_with
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
 TWINS = twin_record()
@@ -61,10 +61,10 @@ class Windows:
 
 
 class Trial:
-    def __init__(self, path, kind, record=None, guid=GUID, *, may_lose=True):
-        self.path, self.case, self.guid = path, CASES[kind], guid
+    def __init__(self, path, kind, record=None, guid=GUID, *, may_lose=True, case=None):
+        self.path, self.case, self.guid = path, case or CASES[kind], guid
         self.simulated = SimulatedCluster(record or (UNCLUSTERED if kind is Kind.START_ACTION else TWINS))
-        make_ready(kind, self.simulated, guid)
+        make_ready(self.case, self.simulated, guid)
         self.old_vm, self.windows = self.vm, Windows(self.simulated)
         self.connect(may_lose=may_lose)
 
@@ -159,8 +159,6 @@ def test_no_row_is_done_without_its_result_or_sent_twice(begin, code):
         expected = cause or (StepCause.CONFIRMED if is_overruled else StepCause.ERROR)
         assert (step.sent.goal.kind, step.end.cause, len(trial.windows.sent)) == (kind, expected, 1), name
         assert step.end.shows_result is (cause is None and not is_overruled), name
-    if kind is Kind.RESET:
-        return  # A colleague's reset leaves nothing that this one depends on.
     trial = begin(kind)
     proposal = trial.carried.prepare(trial.request)
     trial.simulated.apply(trial.case.request(trial.vm))
@@ -204,7 +202,7 @@ def test_a_step_needs_a_permission_that_covers_it_and_can_be_withheld(begin):
 @pytest.mark.parametrize("kind", LOSING)
 def test_nothing_is_lost_that_a_backup_or_replica_is_in_charge_of(kind):
     simulated = SimulatedCluster(TWINS)
-    make_ready(kind, simulated, GUID)
+    make_ready(CASES[kind], simulated, GUID)
     vm = vm_with(GUID, simulated.world.cluster)
 
     def codes(purpose=CheckpointPurpose.STANDARD, **protection):
@@ -235,6 +233,78 @@ def test_a_reset_that_no_uptime_could_show_isnt_sent(begin):
     trial.simulated.apply(ResetVm(trial.vm.id))
     with pytest.raises(LabError, match="just started"):
         trial.carried.prepare(trial.request)
+
+
+@pytest.mark.quick_cases("*RESET")
+@pytest.mark.parametrize("kind", LOSING)
+def test_nothing_is_lost_after_a_colleague_has_reset_the_vm(begin, kind):
+    trial = begin(kind)
+    proposal = trial.carried.prepare(trial.request)
+    trial.simulated.apply(ResetVm(trial.vm.id))
+    trial.carried.read(2, seconds=40)
+    with pytest.raises(LabError, match="has been restarted"):
+        trial.carried.send(proposal)
+    assert trial.windows.sent == []
+
+
+def change_and_read(trial, **changes):
+    """Give the simulation's VM what no request can, and let hvgui read it."""
+    trial.simulated.world.cluster.put(replace(trial.vm, **changes))
+    trial.carried.source.read_fully()
+    trial.carried.read()
+
+
+def with_backup_checkpoint(vm, place):
+    checkpoints = list(vm.snapshots)
+    checkpoints[place] = replace(checkpoints[place], purpose=CheckpointPurpose.BACKUP)
+    return tuple(checkpoints)
+
+
+@pytest.mark.quick_cases("*REVERT*")
+@pytest.mark.parametrize(("kind", "other_checkpoint"), [(Kind.REVERT, 0), (Kind.APPLY_CHECKPOINT, 1)])
+def test_return_to_a_checkpoint_warns_of_whom_else_it_concerns(begin, kind, other_checkpoint):
+    trial = begin(kind)
+    vm = trial.vm
+
+    def warnings():
+        remarks = " ".join(trial.carried.prepare(trial.request).step.remarks)
+        return [word for word in ("domain controller", "resynchronized", "backup") if word in remarks]
+
+    assert warnings() == []
+    change_and_read(trial, name="CORP-DC", snapshots=with_backup_checkpoint(vm, other_checkpoint))
+    assert warnings() == ["domain controller", "backup"]
+    replicated = replace(vm.protection, replication=Replication(ReplicationRole.PRIMARY))
+    change_and_read(trial, name=vm.name, snapshots=vm.snapshots, protection=replicated)
+    assert warnings() == ["resynchronized"]
+
+
+def test_subtree_is_named_whole_and_kept_if_a_backup_owns_a_part(begin):
+    kind, case = VARIANTS["delete a branch"]
+    trial = begin(kind, case=case)
+    change_and_read(trial, snapshots=with_backup_checkpoint(trial.vm, 3))
+    proposal = trial.carried.prepare(trial.request)
+    assert "loses 2 checkpoints: 'Twin' and 'Twin'." in proposal.loss
+    assert "backup" in proposal.step.remarks[0]
+    change_and_read(trial, snapshots=with_backup_checkpoint(trial.vm, 2))
+    assert [problem.code for problem in objections(trial.request, trial.carried.cluster)] == ["foreign-checkpoint"]
+
+
+@pytest.mark.thorough
+def test_subtree_is_not_done_if_only_its_root_is_gone(begin):
+    kind, case = VARIANTS["delete a branch"]
+    trial = begin(kind, case=case)
+    trial.carried.send(trial.carried.prepare(trial.request))
+    assert trial.simulated.apply(replace(trial.windows.sent[0], subtree=False)).accepted
+    trial.windows.on_result(FINISHED)
+    assert trial.settle().end.cause is StepCause.NO_EFFECT
+
+
+@pytest.mark.parametrize("mode", ["trunk_vlans", "private_vlans"])
+def test_trunk_or_private_vlan_stays_a_runbook(begin, mode):
+    trial = begin(Kind.ADAPTER)
+    change_and_read(trial, reported=replace(trial.vm.reported, **{mode: ((10, 20),)}))
+    for request in (trial.request, replace(trial.request, vlan=None, switch="")):
+        assert [problem.code for problem in objections(request, trial.carried.cluster)] == ["runbook-only"]
 
 
 def test_an_adapter_is_never_on_the_new_switch_with_the_old_vlan():
@@ -304,17 +374,24 @@ def mocks(tmp_path_factory):
 
 @pytest.mark.thorough
 @pytest.mark.skipif(not PWSH, reason=WHY_NOT)
-@pytest.mark.parametrize("is_host", [False, True])
-@pytest.mark.parametrize("kind", [row.code for row in ROWS])
-def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind, is_host):
+@pytest.mark.parametrize(
+    ("kind", "case", "is_host"),
+    [
+        *(pytest.param(row.code, None, False, id=row.code.value) for row in ROWS),
+        *(pytest.param(kind, case, False, id=f"variant: {name}") for name, (kind, case) in VARIANTS.items()),
+        # Last, because the mocks are defined anew whenever the release of Windows changes.
+        *(pytest.param(row.code, None, True, id=f"{row.code.value} on a host") for row in ROWS),
+    ],
+)
+def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind, case, is_host):
     host = host_record(json.loads(json.dumps(server()).replace("millbrook.example", "site.invalid")))
-    trial = begin(kind, host, host.vms[1].guid) if is_host else begin(kind)
+    trial = begin(kind, host, host.vms[1].guid) if is_host else begin(kind, case=case)
     proposal = trial.carried.prepare(trial.request)
     cluster = trial.simulated.world.cluster
     quirks = {"ownHost": host.nodes[0].name} if is_host else {}
 
-    def run(**more):
-        state = state_of(cluster) | {"runsOn": quirks.get("ownHost", "PC")}
+    def run(state=None, **more):
+        state = (state or state_of(cluster)) | {"runsOn": quirks.get("ownHost", "PC")}
         mocks.begin(state, proposal.script, cluster.profile.name, **quirks, **more)
         ran = mocks.run(as_file=True, SendBy=2**60)
         return script_result(ran.said + "\n", 1), ran.commands
@@ -325,11 +402,26 @@ def test_every_row_does_in_powershell_what_it_does_in_the_lab(begin, mocks, kind
     is_refreshed = next(row.refreshes_role for row in ROWS if row.code is kind) and trial.vm.highly_available
     assert (commands[-1] == "Update-ClusterVirtualMachineConfiguration") is is_refreshed
     real = mocks.state()
+    # New settings call for a second forecast, which has to give the same commands.
+    trial.carried.source.read_fully()
+    trial.carried.read()
     trial.carried.send(proposal)
     succeed(trial)
-    trial.settle()
+    assert trial.settle().state is RealStepState.DONE
     assert differences(real, state_of(cluster)) == {}
-    if kind is not Kind.RESET:
-        # For a script that was made before it, that was a colleague's change which no reading has shown.
-        result, commands = run()
-        assert (result.end, commands) == (ScriptEnd.REFUSED, [])
+    # For a script that was made before it, that was a colleague's change which no reading has shown.
+    result, commands = run(real)
+    assert (result.end, commands) == (ScriptEnd.REFUSED, [])
+
+
+@pytest.mark.thorough
+@pytest.mark.skipif(not PWSH, reason=WHY_NOT)
+def test_script_leaves_an_adapter_that_has_become_a_trunk(begin, mocks):
+    trial = begin(Kind.ADAPTER)
+    script = trial.carried.prepare(trial.request).script
+    state = state_of(trial.simulated.world.cluster)
+    state["vms"][1]["adapters"][0]["isTrunk"] = True
+    mocks.begin(state, script, TWINS.profile.name)
+    ran = mocks.run(as_file=True, SendBy=2**60)
+    assert ran.commands == []
+    assert "is 'Trunk'" in ran.said

@@ -22,4 +22,6 @@ def may_be_controller(vm: VirtualMachine) -> bool:
     """Return whether a VM is a domain controller, or is named like one. A name never counts against a fact."""
     if vm.guest.is_domain_controller:
         return True
-    return not vm.guest.is_no_controller and _CONTROLLER.search(name_stem(vm)) is not None
+    # A domain's only controller often has no number.
+    name = name_stem(vm) or vm.name.partition(".")[0].casefold()
+    return not vm.guest.is_no_controller and _CONTROLLER.search(name) is not None

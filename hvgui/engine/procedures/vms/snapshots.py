@@ -344,7 +344,7 @@ handles(DeleteSnapshot)(lambda world, request: delete(world, request.vm, request
 @handles(ApplySnapshot)
 def _apply(world: World, request: ApplySnapshot) -> TaskId | None:
     if request.takes_first:
-        return take_snapshot(world, request.vm, "", request.snapshot)
+        return take_snapshot(world, request.vm, request.name, request.snapshot)
     apply(world, request.vm, request.snapshot)
     return None
 

@@ -7,7 +7,7 @@ from datetime import datetime
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.snapshots import Snapshot, by_id
+from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, shown
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
@@ -248,8 +248,15 @@ def loss_by_reset(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> s
     return f"{vm.name} loses {_UNSAVED}, and its clients are disconnected until it has started again."
 
 
-def warn_of_revert(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def warn_of_backup(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Warn of a backup's checkpoint. It doesn't tell whether that backup still runs, or has left it behind."""
+    if any(checkpoint.purpose is CheckpointPurpose.BACKUP for checkpoint in shown(vm.snapshots)):
+        yield f"{vm.name} has a backup's checkpoint, so a backup may be reading its disks. Make sure that it has ended."
+
+
+def warn_of_revert(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     """Warn of the VMs whose past state also concerns other computers."""
+    yield from warn_of_backup(request, cluster, vm)
     if may_be_controller(vm):
         what = "is a domain controller" if vm.guest.is_domain_controller else "is named like a domain controller"
         yield f"{vm.name} {what}. Returning one to an earlier state can lose changes to the domain, such as passwords."

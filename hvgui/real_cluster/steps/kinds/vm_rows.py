@@ -190,6 +190,7 @@ ROWS = (
         limits=row_limits.delete_limits,
         guards=fresh_guards.has_same_checkpoints,
         loss=row_texts.loss_by_delete,
+        warnings=row_texts.warn_of_backup,
         leftovers="The checkpoint may be gone, although its files weren't merged.",
     ),
     StepRow(

@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind, SentStep, StepFact, StepGoal
-from hvgui.exchange.runbook.fresh_guards import is_left_alone_by_others, refresh_command
+from hvgui.exchange.runbook.fresh_guards import has_run_for, is_left_alone_by_others, refresh_command
 from hvgui.exchange.runbook.plan import RunbookStep, with_roles_by_id
 from hvgui.exchange.runbook.step_parts import role_ids
 from hvgui.exchange.runbook.vm_guards import old_setting_guards, state_is, vm_into_variable
@@ -36,11 +36,12 @@ from hvgui.real_cluster.steps.vm_facts import (
     compare_settings,
     read_fact,
     setting_values,
+    start_time_ms,
     topics_to_read,
 )
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.snapshots import TakeSnapshot
+from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
 
 _NAMED_CHARACTERS = 60
 _REFRESH = "Update-ClusterVirtualMachineConfiguration"
@@ -136,8 +137,11 @@ class VmStep(KindOfVmStep[Any]):
         return request
 
     def completed(self, request: Request, cluster: Cluster, now: datetime) -> Request:
-        if not isinstance(request, TakeSnapshot) or request.name.strip():
+        if not isinstance(request, TakeSnapshot | ApplySnapshot) or request.name.strip():
             return request
+        if isinstance(request, ApplySnapshot) and not request.takes_first:
+            return request
+        # A name from the lab's clock would lack the date, and would make each new forecast differ from the last.
         vm_name = self.known_vm(request, cluster).name[:_NAMED_CHARACTERS]
         return replace(request, name=f"{one_line(vm_name)} - {now:%Y-%m-%d %H:%M:%S}")
 
@@ -161,6 +165,8 @@ class VmStep(KindOfVmStep[Any]):
             yield from state_is(trial.before, vm.name, vm.state)
         if self.loses_something:
             yield from is_left_alone_by_others(vm)
+        if self.row.restarts:
+            yield has_run_for(vm, SAME_START_MS // 1000)
         if self.row.guards is not None:
             yield from self.row.guards(request, trial.before, vm)
         elif self.row.refreshes_role:
@@ -195,7 +201,7 @@ class VmStep(KindOfVmStep[Any]):
     def goal_when_sent(self, goal: StepGoal, reading: LightReading) -> StepGoal:
         if not self.row.restarts:
             return goal
-        started_ms = next((vm.started_ms for vm in reading.vms if vm.id == goal.vm), None)
+        started_ms = start_time_ms(goal.vm, reading)
         if started_ms is None:
             raise LabError("Nothing was sent, because the VM's uptime wasn't read, and only that shows a reset.")
         if reading.time_ms - started_ms <= SAME_START_MS:
