@@ -233,6 +233,8 @@ class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
     """How long the step took to write its disks, if it ran alone and was watched all the time."""
     shows_result: bool = False
     """Whether a reading shows its result, although it counts as failed because of its script's error."""
+    silent_nodes: tuple[str, ...] = ()
+    """The nodes whose silence makes the end unknown."""
 
 
 class SequenceBreak(msgspec.Struct, frozen=True, omit_defaults=True, tag="break"):

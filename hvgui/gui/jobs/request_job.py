@@ -46,6 +46,7 @@ _STEP_STATES = {
     JobPhase.RUNNING: StepState.CURRENT,
     JobPhase.DONE: StepState.DONE,
     JobPhase.CANCELED: StepState.CANCELED,
+    JobPhase.UNKNOWN: StepState.UNKNOWN,
 }
 _STATE_WORDS = {StepState.PENDING: "Waiting", StepState.CURRENT: "In progress", StepState.DONE: "Succeeded"}
 
@@ -278,7 +279,7 @@ def step_state_of(phase: JobPhase) -> StepState:
     if phase is JobPhase.DONE:
         return StepState.DONE
     if phase is JobPhase.UNKNOWN:
-        return StepState.PENDING
+        return StepState.UNKNOWN
     return StepState.CANCELED if phase is JobPhase.CANCELED else StepState.STOPPED
 
 

@@ -43,6 +43,8 @@ _SPACE_BEFORE_UNIT = re.compile(r"(?<=\d) (?=%|(?:[kKMGTP]?B|ms|s|min|h)\b)")
 _BEFORE_REASON = re.compile(r",? (?=because )|(?<=[:;])(?<!\b[A-Z]:) |, (?=so |which )")  # Not after a drive
 _BEFORE_SENTENCE = re.compile(r"(?<=[.!?])\s")
 """Where a long headline can go on in the quiet line."""
+_LABEL = re.compile(r"\w+:")
+"""A word such as `Failed:`, which is no headline without what follows."""
 
 
 class _AnswerLabel(Label):
@@ -372,6 +374,8 @@ def _unbroken(text: str) -> str:
 def _divided(whole: _Arrangement, places: re.Pattern[str]) -> Iterator[_Arrangement]:
     """Yield the arrangement with more and more of its headline in the quiet line."""
     for place in reversed(list(places.finditer(whole.headline))):
+        if _LABEL.fullmatch(whole.headline[: place.start()]):
+            continue
         rest = as_sentence(whole.headline[place.end() :])
         yield whole._replace(headline=whole.headline[: place.start()], quiet_line=f"{rest} {whole.quiet_line}".strip())
 

@@ -308,6 +308,11 @@ class RequestReview(QObject):
                 self.real_step, why_not, tr("Shows a fresh forecast and the command before anything is sent.")
             )
             self._buttons.hint(why_not)
+            # As in the dialogs of jobs. Enter then only opens the confirmation.
+            if not why_not and self._answer.brief.rating is not Rating.BAD:
+                self.real_step.setDefault(True)
+        elif bridge.takes_changes and not self.ready:
+            self._buttons.hint(tr("Nothing is sent to {cluster} without a confirmation.", cluster=bridge.name))
 
     def _ask_for_real_steps(self) -> None:
         requests = self._real_requests()

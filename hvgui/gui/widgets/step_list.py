@@ -37,12 +37,15 @@ class StepState(enum.Enum):
     STOPPED = enum.auto()
     """The operation failed in this step."""
     CANCELED = enum.auto()
+    UNKNOWN = enum.auto()
+    """No reading of a real cluster tells how the step has ended."""
 
 
 _SIGNS: dict[StepState, Drawing] = {
     StepState.DONE: ("circle-check", Rating.GOOD),
     StepState.STOPPED: ("circle-x", Rating.BAD),
     StepState.CANCELED: ("circle-x", Ink.MUTED),
+    StepState.UNKNOWN: ("help", Rating.WARNING),
 }
 
 
@@ -134,7 +137,7 @@ class StepList(QWidget):
 
     def caption_of(self, step: ListedStep) -> str:
         """Return the line that is drawn with a step. The tooltip has those of all steps."""
-        if self._explains_all or step.state in (StepState.CURRENT, StepState.STOPPED, StepState.CANCELED):
+        if self._explains_all or step.state not in (StepState.PENDING, StepState.DONE):
             return step.explanation
         return ""
 

@@ -79,16 +79,21 @@ class GoalInReading:
     @property
     def is_answered(self) -> bool:
         """Whether the cluster and all nodes that know about the goal have answered."""
-        involved_nodes = {name.casefold() for name in self.goal.nodes}
+        if self.vm is not None and (self.vm.is_last_known or self.vm.state is None):
+            return False
+        return self.reading.cluster_answers and not self.silent_nodes
+
+    @property
+    def silent_nodes(self) -> tuple[str, ...]:
+        """The nodes that know about the goal and don't answer, although the cluster does."""
+        if not self.reading.cluster_answers:
+            return ()
+        involved_names = {name.casefold() for name in self.goal.nodes}
         if self.vm is not None:
-            if self.vm.is_last_known or self.vm.state is None:
-                return False
-            involved_nodes.add(self.vm.node.casefold())
-        for node in self.reading.nodes:
-            # The cluster answers for a node that is down: nothing runs there.
-            if node.name.casefold() in involved_nodes and node.silence and node.state is not NodeState.DOWN:
-                return False
-        return self.reading.cluster_answers
+            involved_names.add(self.vm.node.casefold())
+        involved = (node for node in self.reading.nodes if node.name.casefold() in involved_names)
+        # The cluster answers for a node that is down: nothing runs there.
+        return tuple(node.name for node in involved if node.silence and node.state is not NodeState.DOWN)
 
     def lacks(self, topics: Collection[Topic], vm: VirtualMachine | None) -> bool:
         """Return whether these topics weren't read for a VM, or for the goal's node if the VM wasn't found."""

@@ -88,7 +88,7 @@ class StepJournal:
         step = self._by_id[step_id]
         return max(self._session.live.recording_clock.now_ms(), (step.end or step.sent).time_ms)
 
-    def _end(self, step: OpenStep, cause: StepCause) -> None:
+    def _end(self, step: OpenStep, cause: StepCause, silent_nodes: tuple[str, ...] = ()) -> None:
         step_id = step.sent.id
         if cause.is_final or self._by_id[step_id].end is None:
             result = step.result or ScriptResult(ScriptEnd.LOST)
@@ -98,7 +98,7 @@ class StepJournal:
                 timed_job = step.stopwatch.timed_job(result.output)
             shows_result = step.shows_result and cause in (StepCause.ERROR, StepCause.WRONG_RESULT)
             time_ms = self._next_time_ms(step_id)
-            self._record(StepEnd(time_ms, step_id, cause, error, result.output, timed_job, shows_result))
+            self._record(StepEnd(time_ms, step_id, cause, error, result.output, timed_job, shows_result, silent_nodes))
         if cause.is_final:
             self._open.pop(step_id, None)
 
@@ -160,7 +160,7 @@ class StepJournal:
         evidence = kind_of(goal).evidence(goal, update.reading, self._session.follower.configuration)
         question = (step.sent.id, settings_read_ms)
         if (cause := step.cause_after(evidence, read_ms, settings_read_ms)) is not None:
-            self._end(step, cause)
+            self._end(step, cause, GoalInReading(goal, update.reading, update.configuration).silent_nodes)
         elif step.needs_settings(read_ms, settings_read_ms) and question not in self._asked_for_settings:
             self._asked_for_settings.add(question)
             self.ask_for_settings(goal)

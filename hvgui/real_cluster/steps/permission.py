@@ -11,7 +11,7 @@ from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.real_cluster.steps.script_commands import losing_commands
 
 NOT_ALLOWED = "Changes aren't allowed on this cluster. Select Allow changes first."
-LOSS_NOT_ALLOWED = "Steps that lose something aren't allowed. Select Allow changes, and its second check box."
+LOSS_NOT_ALLOWED = "Steps that lose something aren't allowed. Select Allow changes, and its check box."
 _NOT_COVERED = "Nothing was sent, because the permission doesn't cover this virtual machine."
 
 

@@ -8,8 +8,10 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.recording.step_records import (
+    FactSubject,
     RealStepState,
     ScriptEnd,
     SentStep,
@@ -108,19 +110,18 @@ class CarriedStep(msgspec.Struct, frozen=True):
         kind = kind_of(self.sent.goal)
         if self.end is None:
             yield _answer_text(self.answer)
-            if self.answer is not None and kind.shows_in_settings(self.sent.goal):
-                yield "It waits until the VM's settings have been read."
-            else:
-                yield "It's in progress until the cluster shows the result."
+            yield self._describe_wait()
             return
         if self.is_canceled:
             yield kind.canceled_text  # Its script's error only says the same.
             return
         if self.state is RealStepState.UNKNOWN and self.answer is not None:
             yield _answer_text(self.answer)
-            yield _SENTENCES[self.end.cause]
+            yield _describe_cause(self.end)
             return
-        yield _SENTENCES[self.end.cause]
+        yield _describe_cause(self.end)
+        if self.state is RealStepState.DONE:
+            yield kind.reminder
         if self.end.error and self.state is RealStepState.DONE:
             yield "PowerShell had reported:"
         yield _as_one_line(self.end.error)
@@ -129,6 +130,14 @@ class CarriedStep(msgspec.Struct, frozen=True):
         elif self.end.cause in _MAY_BE_HALF_DONE:
             yield kind.leftovers
 
+    def _describe_wait(self) -> str:
+        goal = self.sent.goal
+        if any(fact.subject is FactSubject.CHECKPOINT_FILE for fact in goal.facts) and not self.has_unsettled_error:
+            return "It's in progress until Hyper-V has merged the checkpoint's files."
+        if self.answer is not None and kind_of(goal).shows_in_settings(goal):
+            return "It waits until Hyper-V has finished, and the VM's settings show the result."
+        return "It's in progress until the cluster shows the result."
+
     def after(self, record: StepAnswer | StepEnd | SequenceBreak) -> CarriedStep:
         """Return the step with a later record."""
         if isinstance(record, StepAnswer):
@@ -136,6 +145,12 @@ class CarriedStep(msgspec.Struct, frozen=True):
         if isinstance(record, SequenceBreak):
             return replace(self, sequence_break=record)
         return replace(self, end=record)
+
+
+def _describe_cause(end: StepEnd) -> str:
+    if end.silent_nodes:
+        return f"There is no answer from {list_names(end.silent_nodes)}. A later poll settles it."
+    return _SENTENCES[end.cause]
 
 
 def _as_one_line(error: str) -> str:

@@ -178,7 +178,7 @@ def test_nothing_is_lost_with_the_second_box_clear(begin, kind):
     assert not any("Get-ClusterGroup" in line for line in proposal.step.before), "A role is found by its name."
     carried.gate.allow(carried.session.name)
     for attempt in (lambda: carried.send(proposal), lambda: carried.prepare(trial.request)):
-        with pytest.raises(LabError, match="second check box"):
+        with pytest.raises(LabError, match="its check box"):
             attempt()
     assert (trial.windows.sent, carried.gate.steps) == ([], ())
     # Its commands give it away, even if its row should deny that it loses something.

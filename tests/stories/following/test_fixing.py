@@ -1,7 +1,7 @@
 """A new user fixes things on the practice cluster: from the menu, Settings, the dialogs of jobs, and Health."""
 
 import pytest
-from PySide6.QtWidgets import QPushButton
+from PySide6.QtWidgets import QLabel, QPushButton
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
@@ -11,6 +11,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.following.allowing import AllowChanges
+from hvgui.gui.widgets.step_list import StepState
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.requests.vms.settings import SetDvdDrive
 from tests.harness.window.user_actions import main_button, run_command, visible_widget
@@ -37,8 +38,11 @@ def test_a_step_that_loses_something_needs_the_second_box(admin):
     page = visible_widget(admin.app, AllowChanges)
     assert not page.may_lose.value
     page.name.control.setText(followed.bridge.name)
+    assert not main_button(page).isEnabled()
+    assert "data loss" not in followed.controls.band.text
     page.may_lose.control.click()
     main_button(page).click()
+    assert "data loss" in followed.controls.band.text
     admin.finish(RealStepKind.RESET)
     for command, kind in (
         ("vm.snapshot", RealStepKind.CHECKPOINT),
@@ -62,6 +66,7 @@ def test_shut_down_and_change_is_one_confirmation(admin, qtbot, is_interrupted):
     button = settings.review.real_step
     qtbot.waitUntil(lambda: button.isVisible() and button.isEnabled())
     assert admin.applied == []
+    assert button.isDefault() and not settings.buttons.main.isDefault()
     button.click()
     admin.send()
     if is_interrupted:
@@ -96,6 +101,24 @@ def test_a_disk_is_expanded_and_a_fix_of_health_is_carried_out(admin, qtbot):
     qtbot.waitUntil(lambda: bool(ejecting()))
     page._on_finding_action("fix", ejecting()[0])
     admin.finish(RealStepKind.EJECT_ISO)
+
+
+def test_a_step_on_a_silent_node_names_it_and_does_not_look_failed(admin):
+    followed = admin.followed
+    vm = followed.cluster.vms[followed.vm("SQL01")]
+    node = followed.cluster.nodes[vm.owner].name
+    dialog = admin.open_dialog(vm_ref(vm.id), "vm.expand-disk")
+    admin.press_real(dialog)
+    admin.send()
+    followed.simulated.silence(node)
+    for _ in range(4):
+        followed.read(10)
+    (step,) = followed.bridge.steps
+    assert f"no answer from {node}." in step.result
+    assert [listed.state for listed in dialog.job.steps()] == [StepState.UNKNOWN]
+    assert QLabel.text(dialog.banner.words).startswith("Unknown: Expand")
+    followed.gate.stop_waiting(step.sent.id)
+    followed.read(5)
 
 
 def test_the_memory_dialog_restarts_a_vm_with_one_confirmation(admin):

@@ -37,6 +37,8 @@ def kind_text(status: FollowingStatus) -> str:
 def following_text(bridge: Bridge, status: FollowingStatus, *, is_brief: bool = False) -> FollowingText:
     """Return what the band says now. A dialog only has room for a brief text."""
     template = "{name}, changes allowed." if bridge.takes_changes else "{name}, read only."
+    if bridge.may_lose:
+        template = "{name}, changes and data loss allowed."
     sentences = [tr(template, name=status.cluster)]
     if bridge.timeline is not None and bridge.timeline.looking_at_ns is not None:
         sentences.append(tr("You are viewing {moment}.", moment=clock_text(bridge.timeline.looking_at_ns)))

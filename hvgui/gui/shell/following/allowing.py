@@ -33,7 +33,9 @@ _ABOUT_LOSING = "Delete or apply a checkpoint, revert, turn off, reset, and forc
 class AllowChanges(QuestionDialog):
     """Asks for the cluster's name, so that nobody allows changes to the wrong one. The user's own host needs none."""
 
-    def __init__(self, parent: QWidget | None, bridge: Bridge, gate: ChangeGate) -> None:
+    def __init__(self, parent: QWidget | None, bridge: Bridge, gate: ChangeGate, *, is_for_loss: bool = False) -> None:
+        """`is_for_loss`: a step that loses something waits for the answer, so the check box is required."""
+        self._is_for_loss = is_for_loss
         self._bridge = bridge
         self._gate = gate
         self.name = text("cluster name", tr("&Name of the cluster"), "")
@@ -42,6 +44,8 @@ class AllowChanges(QuestionDialog):
         if bridge.is_own_host:
             sentence = tr("Allow changes to this computer, {host}?", host=bridge.name)
             self.name.value = bridge.name
+        if is_for_loss and gate.is_allowed:
+            sentence = tr("Also allow steps that lose something on {cluster}?", cluster=bridge.name)
         self.may_lose = check_box("may lose", tr("Also allow steps that &lose something"), False, tip=tr(_ABOUT_LOSING))
         field, *more_fields = (self.may_lose,) if bridge.is_own_host else (self.name, self.may_lose)
         super().__init__(
@@ -56,6 +60,7 @@ class AllowChanges(QuestionDialog):
             remark = "This is a preview that hasn't run on real servers. Try it with a test VM first."
             self.answer.show_sentence(tr(remark), Rating.WARNING)
         self.name.changed.connect(self._update_button)
+        self.may_lose.changed.connect(self._update_button)
         bridge.frame_arrived.connect(self._update_button)
         bridge.destroyed.connect(self.reject)
         self._update_button()
@@ -65,6 +70,8 @@ class AllowChanges(QuestionDialog):
             return tr("Wait until {cluster} answers again.", cluster=self._bridge.name)
         if self.name.value.casefold() != self._bridge.name.casefold():
             return tr("Type {cluster} to allow changes.", cluster=self._bridge.name)
+        if self._is_for_loss and not self.may_lose.value:
+            return tr("This step loses something. Select the check box.")
         return ""
 
     def _update_button(self) -> None:

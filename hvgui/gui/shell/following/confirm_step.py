@@ -246,7 +246,7 @@ class ConfirmStep(QuestionDialog):
         self.copy_button.show_commands(proposal.all_pasted)
         self.buttons.set_main_button(self._send_text(), "")
         if self._is_preview and self._loses_something:
-            self.buttons.hint(tr("This loses something, so it needs the check box there."))
+            self.buttons.hint(tr("Steps that lose something aren't allowed yet."))
         elif self._is_preview:
             self.buttons.hint(tr("Read only: nothing is sent."))
 
@@ -300,7 +300,7 @@ class ConfirmStep(QuestionDialog):
         """Do what the main button says. The dialog closes when the step has been sent."""
         self.buttons.cancel.setFocus()
         if self._is_preview and self.proposal is not None:
-            AllowChanges(self, self._bridge, self._gate).open()
+            AllowChanges(self, self._bridge, self._gate, is_for_loss=self._loses_something).open()
             return
         proposal = self.proposal
         self.proposal = None

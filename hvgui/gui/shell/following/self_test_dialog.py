@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 
 from PySide6.QtCore import QSize, Qt
+from PySide6.QtGui import QColor
 from PySide6.QtWidgets import QHeaderView, QLineEdit, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.results.brief import Brief, Figure
@@ -22,7 +23,7 @@ from hvgui.gui.shell.menus.window_access import services_of
 from hvgui.gui.shell.start_page import has_hyper_v
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.screen_fit import shrink_to_screen
-from hvgui.gui.style.theme import text_scale
+from hvgui.gui.style.theme import colors, text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import (
@@ -148,7 +149,8 @@ class SelfTestDialog(SecondaryWindow):
     def _show_plan(self) -> None:
         sentence = tr("hvgui tries its steps on a tiny VM of its own")
         promise = tr("No other VM is touched. The test takes several minutes, and then removes its VMs and folder.")
-        self.answer.show_brief(Brief(sentence, NEUTRAL, outcome=promise))
+        preview = tr("This is a preview that hasn't run on a real Hyper-V yet.")
+        self.answer.show_brief(Brief(sentence, NEUTRAL, outcome=f"{promise} {preview}"))
         self._explain(None)
         self._update_buttons()
 
@@ -233,8 +235,11 @@ class SelfTestDialog(SecondaryWindow):
             font = self.list.font()
             font.setBold(True)
             row.setFont(0, font)
+            for column in range(self.list.columnCount()):
+                row.setBackground(column, QColor(colors().amber_band))
             did = tr("The lab expected: {expected}. Hyper-V did: {did}", expected=result.expected, did=did)
         elif result.outcome is StepOutcome.AS_REHEARSED:
+            row.setForeground(2, QColor(colors().muted))
             did = tr("As rehearsed: {expected}", expected=result.expected)
         row.setData(0, _WHOLE_TEXT_ROLE, f"{did.removesuffix('.')}. {result.message}".rstrip())
 

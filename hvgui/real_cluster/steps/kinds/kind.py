@@ -62,6 +62,8 @@ class KindOfStep(abc.ABC, Generic[R]):
     usual_way_back: str
     leftovers: str = ""
     """What may remain if it fails."""
+    reminder: str = ""
+    """What is left to do, or to wait for, when the step is done."""
     canceled_text: str = "It was canceled."
     decline_text: str = "Cancel"
     question: StepQuestion | None = None

@@ -18,6 +18,7 @@ from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
 
 _SET_AGAIN = "You can set the old values again."
 _LOST_FOR_GOOD = "What is lost can't be brought back."
+_START_TO_CONTINUE = "Start the VM to continue from the checkpoint."
 
 ROWS = (
     # States
@@ -111,6 +112,7 @@ ROWS = (
         guards=fresh_guards.has_same_disk,
         refreshes_role=True,
         change=row_texts.describe_expansion,
+        reminder="To use the new space, extend the volume in the guest.",
     ),
     StepRow(
         RealStepKind.INSERT_ISO,
@@ -205,6 +207,7 @@ ROWS = (
         refreshes_role=True,
         loss=row_texts.loss_by_apply,
         warnings=row_texts.warn_of_revert,
+        reminder=_START_TO_CONTINUE,
     ),
     StepRow(
         RealStepKind.APPLY_CHECKPOINT,
@@ -219,6 +222,7 @@ ROWS = (
         refreshes_role=True,
         loss=row_texts.loss_by_apply,
         warnings=row_texts.warn_of_revert,
+        reminder=_START_TO_CONTINUE,
     ),
     StepRow(
         RealStepKind.TURN_OFF,
@@ -238,6 +242,7 @@ ROWS = (
         way_back=_LOST_FOR_GOOD,
         restarts=True,
         loss=row_texts.loss_by_reset,
+        reminder="Its guest needs some time to start.",
     ),
     StepRow(
         RealStepKind.FORCE_SHUT_DOWN,

@@ -98,6 +98,7 @@ class StepRow:
     other_way_back: TextOfRequest | None = None
     """Returns a text in place of `way_back`, or an empty one."""
     leftovers: str = ""
+    reminder: str = ""
     question: StepQuestion | None = None
 
 
@@ -112,6 +113,7 @@ class VmStep(KindOfVmStep[Any]):
         self.changing_commands = f"{row.commands} {_REFRESH}" if row.refreshes_role else row.commands
         self.usual_way_back = row.way_back
         self.leftovers = row.leftovers
+        self.reminder = row.reminder
         self.question = row.question
         self.loses_something = row.loss is not None
         files = (FactSubject.BASE_CHECKPOINT, FactSubject.WRITTEN_FILE) if row.reverts else ()
