@@ -45,6 +45,7 @@ from hvgui.gui.details.status import (
     span,
     time_until,
 )
+from hvgui.gui.details.step_status import real_step_status
 from hvgui.gui.details.stopped_cluster import shut_down
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
@@ -266,6 +267,7 @@ def _status_of_vm(cluster_view: ClusterView, ref: Ref, ended: Task | None, shown
     status = None if has_own_work else outage_in_progress(cluster_view, ref)
     status = status or _own_status_of_vm(cluster_view, vm)
     status = status or running_job_status(cluster_view, ref) or waiting_vm_status(cluster_view, vm)
+    status = status or real_step_status(cluster_view.bridge, vm)
     if status is not None:
         return status
     results = [job_result(cluster_view, ref, shown_since_ns), _of_ended_task(cluster_view, ended)]

@@ -96,7 +96,11 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     def _sentences_on_sequence(self) -> Iterator[str]:
         broken = self.sequence_break
-        if broken is None or self.sent.place is None:
+        if self.sent.place is None:
+            return
+        if broken is None:
+            if self.expects_next and self.state in (RealStepState.RUNNING, RealStepState.DONE):
+                yield f"Next step: {self.sent.place.later_titles[0]}."
             return
         if self.sent.place.later_titles:
             yield f"What was to follow wasn't sent: {'; '.join(self.sent.place.later_titles)}."
@@ -180,6 +184,15 @@ def unended_steps(steps: Sequence[CarriedStep]) -> list[CarriedStep]:
     """Return the steps that are open, and those after which the next one of their sequence is yet to be sent."""
     followed_ids = {step.sent.place.previous_id for step in steps if step.sent.place is not None}
     return [step for step in steps if step.is_open or (step.expects_next and step.sent.id not in followed_ids)]
+
+
+def number_in_sequence(step: CarriedStep, steps: Sequence[CarriedStep]) -> int:
+    """Return a step's position in its sequence, from 1. `steps` are all steps, the oldest first."""
+    numbers: dict[str, int] = {}
+    for other in steps:
+        if other.sent.place is not None:
+            numbers[other.sent.id] = numbers.get(other.sent.place.previous_id, 0) + 1
+    return numbers.get(step.sent.id, 1)
 
 
 def steps_of_recording(records: Iterable[StepRecord]) -> tuple[CarriedStep, ...]:

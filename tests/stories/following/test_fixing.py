@@ -6,6 +6,7 @@ from PySide6.QtWidgets import QLabel, QPushButton
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
+from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.health.page import HealthPage
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
@@ -71,9 +72,14 @@ def test_shut_down_and_change_is_one_confirmation(admin, qtbot, is_interrupted):
     admin.send()
     if is_interrupted:
         followed.controls.allow_button.click()
+    titles = []
     for _ in range(200):
         if followed.bridge.unended_steps():
+            status = status_of(followed.window.context.cluster_view, vm)
+            assert "vm.start" not in [action.command for action in status.actions]
+            titles.append(status.title.partition(":")[0])
             followed.read(5)
+    assert is_interrupted or {"Step 1 of 3", "Step 2 of 3", "Step 3 of 3"} <= set(titles)
     changed = followed.cluster.vms[vm.vm]
     assert [step.state for step in followed.bridge.steps] == [RealStepState.DONE] * (1 if is_interrupted else 3)
     assert (changed.vcpus, changed.state) == ((2, VmState.OFF) if is_interrupted else (4, VmState.RUNNING))

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import CarriedStep, number_in_sequence
 
 _STATES = {
     RealStepState.RUNNING: ("Sent", Rating.IN_PROGRESS),
@@ -28,3 +30,17 @@ def step_state(step: CarriedStep) -> tuple[str, Rating]:
 def step_text(step: CarriedStep) -> str:
     """Return `Done: Start SQL01. A poll has confirmed it.`"""
     return f"{step_state(step)[0]}: {step.sent.title}. {step.result}"
+
+
+def step_in_progress(step: CarriedStep, steps: Sequence[CarriedStep]) -> tuple[str, str]:
+    """Return a title such as `Step 2 of 3: Rename SQL01`, and its sentences. After a done step, it's the next one's."""
+    place = step.sent.place
+    if place is None or step.state not in (RealStepState.RUNNING, RealStepState.DONE):
+        return f"{step_state(step)[0]}: {step.sent.title}", step.result
+    template = "Step {number} of {count}: {title}"
+    number = number_in_sequence(step, steps)
+    count = number + len(place.later_titles)
+    if step.state is RealStepState.DONE and step.expects_next:
+        title = tr(template, number=number + 1, count=count, title=place.later_titles[0])
+        return title, tr("hvgui checks it again before it's sent.")
+    return tr(template, number=number, count=count, title=step.sent.title), step.result
