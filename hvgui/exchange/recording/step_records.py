@@ -134,6 +134,7 @@ class SequencePlace(msgspec.Struct, frozen=True, omit_defaults=True):
     later_titles: tuple[str, ...] = ()
     restarts_vm: bool = False
     """Whether the sequence is meant to start the step's VM again."""
+    earlier_titles: tuple[str, ...] = ()
 
 
 class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):

@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 
+from msgspec.structs import replace
+
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, SequencePlace
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.following.follower import Update
@@ -49,7 +51,9 @@ class StepSequence:
     def place_of_next(self) -> SequencePlace:
         """Return the place of the step that is to be sent next."""
         following, *later = self._waiting
-        return sequence_place(following, later, self._last_id)
+        last = self._journal.step_with_id(self._last_id).sent
+        done_titles = () if last.place is None else last.place.earlier_titles
+        return replace(sequence_place(following, later, last.id), earlier_titles=(*done_titles, last.title))
 
     def on_update(self, update: Update, send_next: SendNext) -> None:
         """Send the next step if the last one is done, or record that nothing follows it."""

@@ -11,7 +11,6 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.recording.step_records import (
-    FactSubject,
     RealStepState,
     ScriptEnd,
     SentStep,
@@ -101,6 +100,8 @@ class CarriedStep(msgspec.Struct, frozen=True):
         if broken is None:
             if self.expects_next and self.state in (RealStepState.RUNNING, RealStepState.DONE):
                 yield f"Next step: {self.sent.place.later_titles[0]}."
+            elif self.state is RealStepState.DONE and self.sent.place.earlier_titles:
+                yield f"The steps before it are done too: {'; '.join(self.sent.place.earlier_titles)}."
             return
         if self.sent.place.later_titles:
             yield f"What was to follow wasn't sent: {'; '.join(self.sent.place.later_titles)}."
@@ -136,10 +137,11 @@ class CarriedStep(msgspec.Struct, frozen=True):
 
     def _describe_wait(self) -> str:
         goal = self.sent.goal
-        if any(fact.subject is FactSubject.CHECKPOINT_FILE for fact in goal.facts) and not self.has_unsettled_error:
-            return "It's in progress until Hyper-V has merged the checkpoint's files."
+        long_work = kind_of(goal).describe_long_work(goal)
+        if long_work and not self.has_unsettled_error:
+            return long_work
         if self.answer is not None and kind_of(goal).shows_in_settings(goal):
-            return "It waits until Hyper-V has finished, and the VM's settings show the result."
+            return "It waits until the VM's settings show the result."
         return "It's in progress until the cluster shows the result."
 
     def after(self, record: StepAnswer | StepEnd | SequenceBreak) -> CarriedStep:
@@ -184,15 +186,6 @@ def unended_steps(steps: Sequence[CarriedStep]) -> list[CarriedStep]:
     """Return the steps that are open, and those after which the next one of their sequence is yet to be sent."""
     followed_ids = {step.sent.place.previous_id for step in steps if step.sent.place is not None}
     return [step for step in steps if step.is_open or (step.expects_next and step.sent.id not in followed_ids)]
-
-
-def number_in_sequence(step: CarriedStep, steps: Sequence[CarriedStep]) -> int:
-    """Return a step's position in its sequence, from 1. `steps` are all steps, the oldest first."""
-    numbers: dict[str, int] = {}
-    for other in steps:
-        if other.sent.place is not None:
-            numbers[other.sent.id] = numbers.get(other.sent.place.previous_id, 0) + 1
-    return numbers.get(step.sent.id, 1)
 
 
 def steps_of_recording(records: Iterable[StepRecord]) -> tuple[CarriedStep, ...]:

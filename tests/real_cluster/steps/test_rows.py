@@ -349,6 +349,7 @@ def test_shut_down_and_change_only_goes_on_while_all_is_as_confirmed(begin, inte
     assert answered == {"none": 3, "failure": 2}.get(interruption, 1), last.result
     if interruption == "none":
         assert (last.state, last.offers_start, trial.vm.vcpus) == (RealStepState.DONE, False, 3)
+        assert all(step.sent.title in last.result for step in trial.carried.gate.steps[:2])
     else:
         assert (last.offers_start, last.sequence_break.vm_state) == (True, VmState.OFF)
         assert last.result.endswith("was left off.")

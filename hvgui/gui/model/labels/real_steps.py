@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.step_list import CarriedStep, number_in_sequence
+from hvgui.real_cluster.steps.step_list import CarriedStep
 
 _STATES = {
     RealStepState.RUNNING: ("Sent", Rating.IN_PROGRESS),
@@ -32,13 +30,13 @@ def step_text(step: CarriedStep) -> str:
     return f"{step_state(step)[0]}: {step.sent.title}. {step.result}"
 
 
-def step_in_progress(step: CarriedStep, steps: Sequence[CarriedStep]) -> tuple[str, str]:
+def step_in_progress(step: CarriedStep) -> tuple[str, str]:
     """Return a title such as `Step 2 of 3: Rename SQL01`, and its sentences. After a done step, it's the next one's."""
     place = step.sent.place
     if place is None or step.state not in (RealStepState.RUNNING, RealStepState.DONE):
         return f"{step_state(step)[0]}: {step.sent.title}", step.result
     template = "Step {number} of {count}: {title}"
-    number = number_in_sequence(step, steps)
+    number = len(place.earlier_titles) + 1
     count = number + len(place.later_titles)
     if step.state is RealStepState.DONE and step.expects_next:
         title = tr(template, number=number + 1, count=count, title=place.later_titles[0])

@@ -71,7 +71,7 @@ class AllowChanges(QuestionDialog):
         if self.name.value.casefold() != self._bridge.name.casefold():
             return tr("Type {cluster} to allow changes.", cluster=self._bridge.name)
         if self._is_for_loss and not self.may_lose.value:
-            return tr("This step loses something. Select the check box.")
+            return tr("Select the check box to allow this step.")
         return ""
 
     def _update_button(self) -> None:

@@ -402,9 +402,16 @@ def _with_loss_first(predicted: Brief, proposal: StepProposal) -> Brief:
         return predicted
     replaced = _general_loss_texts(proposal)
     reasons = [reason for reason in predicted.reasons if reason.text not in replaced]
+    return extended(Brief(loss, Rating.WARNING, outcome=_describe_duration(proposal)), reasons)
+
+
+def _describe_duration(proposal: StepProposal) -> str:
+    """Return how long a step takes. A merge on storage whose speed is a guess gets its range."""
+    time_range = None if proposal.forecast is None else proposal.forecast.time_range
+    if time_range is not None and not proposal.followers:
+        return tr("It takes {span}. {doubt}", span=time_range.text, doubt=time_range.doubt)
     seconds = sum(part.step.forecast.seconds for part in proposal.every_step)
-    outcome = tr("It takes about {span}.", span=format_seconds(seconds)) if seconds >= 1 else ""
-    return extended(Brief(loss, Rating.WARNING, outcome=outcome), reasons)
+    return tr("It takes about {span}.", span=format_seconds(seconds)) if seconds >= 1 else ""
 
 
 def _verdict_afterward(proposal: StepProposal) -> StatedVerdict | None:
@@ -441,7 +448,10 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
         general = without_wide_range(forecast.brief or Brief(forecast.message), forecast.time_range)
         general = with_redundancy_as_warning(general, forecast.consequences)
         if forecast.time_range is not None and forecast.time_range.is_too_wide:
-            general = replace(general, outcome=f"{general.outcome} {forecast.time_range.explanation}".lstrip())
+            # Below a warning, the quiet line has the range already.
+            has_range = forecast.time_range.text in general.outcome
+            doubt = forecast.time_range.doubt if has_range else forecast.time_range.explanation
+            general = replace(general, outcome=f"{general.outcome} {doubt}".lstrip())
     if outlooks:
         return brief_of(outlooks[0].text, outlooks[0].rating, (*outlooks[1:], *general.reasons))
     if forecast is None or not isinstance(proposal.request, LiveMigrate):

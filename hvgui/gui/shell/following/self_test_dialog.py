@@ -149,7 +149,7 @@ class SelfTestDialog(SecondaryWindow):
     def _show_plan(self) -> None:
         sentence = tr("hvgui tries its steps on a tiny VM of its own")
         promise = tr("No other VM is touched. The test takes several minutes, and then removes its VMs and folder.")
-        preview = tr("This is a preview that hasn't run on a real Hyper-V yet.")
+        preview = tr("This preview hasn't run on a real Hyper-V.")
         self.answer.show_brief(Brief(sentence, NEUTRAL, outcome=f"{promise} {preview}"))
         self._explain(None)
         self._update_buttons()

@@ -42,6 +42,9 @@ class KindOfArrival(KindOfStep[R]):
             settings=self.settings_of(cluster, new, is_started=is_started),
         )
 
+    def describe_long_work(self, goal: StepGoal) -> str:
+        return "It's in progress until Hyper-V has copied the files."
+
     def settings_of(self, cluster: Cluster, vm: VirtualMachine, *, is_started: bool) -> str:
         """Return what a reading has to show of the new VM, as a text to compare."""
         return imported_settings(cluster, vm, is_started=is_started)

@@ -202,6 +202,10 @@ class KindOfStep(abc.ABC, Generic[R]):
         """Return whether only a reading of its VM's settings shows its result."""
         return bool(self.settings_topics)
 
+    def describe_long_work(self, goal: StepGoal) -> str:
+        """Return a sentence on the work of Hyper-V that the step waits for, or an empty text if it's brief."""
+        return ""
+
     def is_spoiled_by_failure(self, goal: StepGoal) -> bool:
         """Return whether a failure or a failover of its VM can look like its result."""
         return not self.shows_in_settings(goal)

@@ -243,6 +243,11 @@ class VmStep(KindOfVmStep[Any]):
     def shows_in_settings(self, goal: StepGoal) -> bool:
         return bool(topics_to_read(fact.subject for fact in goal.facts))
 
+    def describe_long_work(self, goal: StepGoal) -> str:
+        if any(fact.subject is FactSubject.CHECKPOINT_FILE for fact in goal.facts):
+            return "It's in progress until Hyper-V has merged the files."
+        return ""
+
     def is_spoiled_by_failure(self, goal: StepGoal) -> bool:
         return self.row.state is not None or self.row.restarts
 

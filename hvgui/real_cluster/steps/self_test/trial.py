@@ -173,10 +173,12 @@ def _has_trace(trace: Trace, before: _SeenVm, after: _SeenVm) -> bool:
 
 def _result_of(step: CourseStep, comparison: _Comparison) -> StepResult:
     differences = tuple(comparison.differences)
+    # A fact that the step should have left alone needs its counterpart too.
+    missed = {difference.fact: difference.hvgui for difference in differences if not difference.is_misread}
     return StepResult(
         step,
         StepOutcome.DIFFERENT if differences else StepOutcome.AS_REHEARSED,
-        expected=describe_values(comparison.expected),
+        expected=describe_values(comparison.expected | missed),
         did=describe_differences(differences) or THE_SAME,
         hyper_v=comparison.hyper_v,
         differences=differences,

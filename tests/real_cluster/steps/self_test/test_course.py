@@ -97,6 +97,7 @@ def test_each_planted_difference_is_named_and_turns_only_its_step_off(tmp_path, 
         report = _run_test(host)
     different = report.with_outcome(StepOutcome.DIFFERENT)
     assert {result.step.kind: (result.did, result.differences[0].fact) for result in different} == _PLANTED
+    assert different[0].expected == "2 processors, 384 MB at startup"
     assert all(map(_has_passed, sound))
     withheld = _withheld()
     assert withheld.keys() == _PLANTED.keys()
