@@ -16,6 +16,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.results.what_if import Interruptions
+from hvgui.cluster.rules.knowledge.last_known import with_vms_already_lost
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.metrics import node_cpu_shares
@@ -38,6 +39,7 @@ def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, f
     `ended`: the tasks whose lost clients are reported. `failures`: whether to check N-1 capacity, which needs a
     simulation with all VMs.
     """
+    before = with_vms_already_lost(before, after.cluster)
     worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
     return replace(with_statements(worsening, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worsening.assumed))
 

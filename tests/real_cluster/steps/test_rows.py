@@ -7,9 +7,12 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.protection import Replication, ReplicationRole
 from hvgui.cluster.records.snapshots import CheckpointPurpose
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
 from hvgui.exchange.recording.step_records import RealStepState, ScriptEnd, StepCause
 from hvgui.lab.messages.errors import LabError
@@ -21,6 +24,7 @@ from hvgui.real_cluster.steps.permission import Permission
 from hvgui.real_cluster.steps.senders import translate_request
 from hvgui.real_cluster.steps.step_process import ScriptResult, script_result
 from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.lifecycle import ResetVm, StartVm
 from hvgui.requests.vms.memory_and_processors import processors_of
 from hvgui.requests.vms.snapshots import DeleteSnapshot
@@ -247,6 +251,18 @@ def test_nothing_is_lost_after_a_colleague_has_reset_the_vm(begin, kind):
     assert trial.windows.sent == []
 
 
+@pytest.mark.quick_cases("30")
+@pytest.mark.parametrize("isolated_seconds", [30, 200])
+def test_a_step_is_not_blamed_for_the_vms_of_an_isolated_node(begin, isolated_seconds):
+    trial = begin(Kind.EJECT_ISO)
+    trial.simulated.apply(CrashNode(2))
+    trial.carried.read(isolated_seconds // 10, seconds=10)
+    assert trial.carried.cluster.nodes[2].state is NodeState.ISOLATED
+    proposal = trial.carried.prepare(trial.request)
+    assert not proposal.forecast.consequences.about(Aspect.UNAVAILABLE)
+    assert proposal.afterward.rating is not Rating.GOOD
+
+
 def change_and_read(trial, **changes):
     """Give the simulation's VM what no request can, and let hvgui read it."""
     trial.simulated.world.cluster.put(replace(trial.vm, **changes))
@@ -354,6 +370,20 @@ def test_shut_down_and_change_only_goes_on_while_all_is_as_confirmed(begin, inte
         assert (last.offers_start, last.sequence_break.vm_state) == (True, VmState.OFF)
         assert last.result.endswith("was left off.")
         assert trial.carried.prepare(StartVm(1)).goal.kind is Kind.START
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("order", [1, -1])
+def test_several_checkpoints_are_deleted_with_one_confirmation(begin, order):
+    trial = begin(Kind.DELETE_CHECKPOINT)
+    checkpoints = trial.carried.cluster.vms[1].snapshots[::order]
+    trial.carried.send(trial.carried.prepare(tuple(DeleteSnapshot(1, checkpoint.id) for checkpoint in checkpoints)))
+    for count in (1, 2):
+        assert len(trial.windows.sent) == count, trial.carried.gate.steps[-1].result
+        succeed(trial)
+        trial.carried.read(6, seconds=30)
+        assert trial.carried.gate.steps[count - 1].state is RealStepState.DONE
+    assert trial.vm.snapshots == ()
 
 
 @pytest.mark.thorough

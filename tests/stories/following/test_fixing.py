@@ -105,8 +105,20 @@ def test_a_disk_is_expanded_and_a_fix_of_health_is_carried_out(admin, qtbot):
         return [finding for finding in findings if finding.fix.requests == (SetDvdDrive(vm),)]
 
     qtbot.waitUntil(lambda: bool(ejecting()))
-    page._on_finding_action("fix", ejecting()[0])
+    qtbot.waitUntil(lambda: ejecting()[0].key in page.list.rows)
+    button = page.list.rows[ejecting()[0].key].button
+    followed.controls.allow_button.click()
+    qtbot.waitUntil(lambda: button.text() == "Rehearse: Eject")
+    admin.allow()
+    qtbot.waitUntil(lambda: button.text() == "Eject on PRACTICE...")
+    button.click()
     admin.finish(RealStepKind.EJECT_ISO)
+
+    followed.bridge.want_step(SetDvdDrive(vm, "D:\\ISO\\setup.iso"))
+    confirmation = admin.confirmation()
+    assert confirmation.answer.text.count("sustain a node failure") == 1
+    assert not confirmation.afterward.isVisible()
+    confirmation.reject()
 
 
 def test_a_step_on_a_silent_node_names_it_and_does_not_look_failed(admin):

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import GapCause, LastKnown, Topic
-from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import list_names
@@ -79,3 +81,21 @@ def has_reading_missed(
 def is_only_polled(cluster: Cluster, vm: VmId) -> bool:
     """Return whether only light readings have seen a VM, so that all its settings are assumed."""
     return any(gap.cause in (GapCause.UNANSWERED, GapCause.PENDING) and vm in gap.vms for gap in cluster.gaps.gaps)
+
+
+def with_vms_already_lost(before: Cluster, after: Cluster) -> Cluster:
+    """Return the cluster before a forecast, with the VMs stopped that a silent, isolated node loses in it.
+
+    Such VMs are only last known to run. A simulation stops them whatever is asked, so no request is to blame.
+    """
+    lost_vms: list[VmId] = []
+    for node in before.nodes.values():
+        if node.state is NodeState.ISOLATED and node.unanswered_since_ns is not None:
+            running = (vm for vm in before.vms_on(node.id) if before.vms[vm].is_running and vm in after.vms)
+            lost_vms += (vm for vm in running if not after.vms[vm].is_running)
+    if not lost_vms:
+        return before
+    cluster = before.fork()
+    for vm in lost_vms:
+        cluster.put(replace(before.vms[vm], state=VmState.PAUSED_CRITICAL))
+    return cluster

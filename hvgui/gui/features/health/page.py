@@ -84,6 +84,7 @@ class HealthPage(QWidget):
         findings = QWidget(self.frame)
         self.cards = CardRow(findings)
         self.list = FixFirstPanel(self._monitor, self.fixes, findings)
+        self.list.cluster_to_fix = self._cluster_to_fix
         self._side = ScrollArea(findings, scrolls_sideways=False)
         side = QWidget(self._side)
         self.since = SincePanel(side)
@@ -113,6 +114,7 @@ class HealthPage(QWidget):
         self._monitor.changed.connect(self._follow_monitor)
         cluster_view.happened_changed.connect(self._show_outage)
         self.fixes.changed.connect(self._refresh_soon)
+        self._bridge.steps_changed.connect(self._refresh_soon)
         self.fixes.ended.connect(self._monitor.check_again)
         self.fixes.refused.connect(self._warn)
 
@@ -346,6 +348,9 @@ class HealthPage(QWidget):
         from hvgui.real_cluster.steps.allowed import consists_of_steps  # noqa: PLC0415  a lab doesn't need it
 
         return consists_of_steps(finding.fix.requests, self._bridge.cluster)
+
+    def _cluster_to_fix(self, finding: HealthFinding) -> str:
+        return self._bridge.name if self._is_carried_out(finding) else ""
 
     def _fix(self, finding: HealthFinding) -> None:
         if not self._bridge.hand_to_lab(WantedRehearsal(finding.fix.requests)):

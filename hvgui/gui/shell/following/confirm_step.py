@@ -11,6 +11,7 @@ from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
@@ -260,7 +261,7 @@ class ConfirmStep(QuestionDialog):
     def _show_afterward(self, verdict: StatedVerdict | None, *, adds_load: bool) -> None:
         """Show the verdict. A doubt about the peak gets its own row, so that it's never beside a green check mark."""
         has_doubt = verdict is not None and bool(verdict.at_present_load)
-        self.afterward.setVisible(verdict is not None)
+        self.afterward.setVisible(verdict is not None and verdict.sentence not in self.answer.brief.sentence)
         self.peak.setVisible(has_doubt and adds_load)
         self.peak.show_line(_line_of(Rating.UNKNOWN, PEAK_NOT_MEASURED))
         if verdict is not None:
@@ -385,7 +386,12 @@ def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     rating = before_a_step(predicted.rating)
     brief = Brief(predicted.sentence, rating, outcome=predicted.outcome, figures=predicted.figures)
     brief = extended(brief, remarks, details)
-    return no_better_than_afterward(brief, _verdict_afterward(proposal))
+    rated = no_better_than_afterward(brief, _verdict_afterward(proposal))
+    if rated is brief or forecast is None or proposal.followers:
+        return rated
+    # The verdict leads now, and the forecast has the same in the future tense.
+    repeated = {statement.forecast for statement in forecast.consequences.about(Aspect.N_MINUS_1)}
+    return replace(rated, remarks=tuple(remark for remark in rated.remarks if remark.text not in repeated))
 
 
 def _general_loss_texts(proposal: StepProposal) -> set[str]:

@@ -150,6 +150,9 @@ def space_change(job: ImportJob, place: StoragePlace) -> SpaceChange:
     vms = job.records
     if is_booked:
         vms = list(_vms_that_stay(job))
+    elif job.phase is JobPhase.SENT and not job.backend.is_simulated:
+        # No reading tells how much of a real copy is in the used space already, so it would count twice.
+        return NO_CHANGE
     if not vms:
         return NO_CHANGE
     cluster = job.cluster
