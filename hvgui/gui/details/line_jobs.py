@@ -14,7 +14,7 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.details.job_kinds import MEMORY_JOB, adopt_work
-from hvgui.gui.jobs.lookup import jobs_in
+from hvgui.gui.jobs.lookup import LINE_JOB_OBJECT_NAME, jobs_in
 
 if TYPE_CHECKING:
     from hvgui.cluster.results.brief import Brief
@@ -31,8 +31,9 @@ def line_jobs_of(bridge: Bridge) -> LineJobs:
 class LineJobs(QObject):
     """Finds the job of some work for the status line.
 
-    A job that a dialog has had is *kept* (`jobs_in`). One that is adopted here is only known to the line, and gives way
-    to a kept one. So it's no harm if work arrives before its receipt, and clicking through VMs displaces no kept job.
+    A job that a dialog has had is *kept* (`jobs_in`). One that is adopted here is only known to the line until a dialog
+    takes it over, and gives way to a kept one. So it's no harm if work arrives before its receipt, and clicking
+    through VMs displaces no kept job.
     """
 
     changed = Signal()
@@ -75,13 +76,23 @@ class LineJobs(QObject):
         if self._adopted_in is not self._bridge.cluster:  # After an undo, the same IDs may belong to other work.
             self._adopted_in = self._bridge.cluster
             for old_key in tuple(self._adopted):
-                self._adopted.pop(old_key).deleteLater()
+                self._discard(old_key)
         job = self._adopted.get(key) or make_job()
         if job is None:
             return None
-        job.setObjectName("job of the status line")
-        self._adopted[key] = job
+        if key not in self._adopted:
+            self._adopted[key] = job
+            job.setObjectName(LINE_JOB_OBJECT_NAME)
+            job.objectNameChanged.connect(self._release_kept_jobs)
         return None if job.has_lost_its_vms or not job.parts else job
+
+    def _release_kept_jobs(self) -> None:
+        self._adopted = {key: job for key, job in self._adopted.items() if job.objectName() == LINE_JOB_OBJECT_NAME}
+
+    def _discard(self, key: object) -> None:
+        job = self._adopted.pop(key)
+        job.setObjectName("")  # No dialog may take it over before it's deleted.
+        job.deleteLater()
 
     def read_answer(self, job: Job[Any], view: ClusterView) -> Brief:
         """Return a job's answer."""
@@ -114,7 +125,7 @@ class LineJobs(QObject):
             # A drain takes long to forecast, and the user soon returns to its page.
             is_long_work = job.phase.is_active and not job.vms and not self._bridge.is_in_past
             if job not in self._followed and not is_long_work:
-                self._adopted.pop(key).deleteLater()
+                self._discard(key)
 
     def _follow(self, job: Job[Any], *, is_followed: bool) -> None:
         job.is_in_status_line = is_followed

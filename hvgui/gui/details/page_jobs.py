@@ -52,6 +52,8 @@ _ON_NODES = (*DRAIN_REQUESTS, "resume-node", "add-node")
 _ON_VMS = ("take-snapshot", "apply-snapshot", "revert", "delete-snapshot", "expand-disk")
 _ON_STORAGE = ("extend-volume", "extend-lun")
 _ON_POOL = ("add-drives", "replace-drive")
+_MAX_ADOPTED_TASKS = 3
+"""Each task that a node's line adopts costs a forecast, so more of them are only counted."""
 
 
 def _is_page_of_nodes(ref: Ref, nodes: Iterable[NodeId | None]) -> bool:
@@ -124,6 +126,10 @@ def node_job_status(view: ClusterView, tasks: list[Task]) -> Status | None:
         status = job_status(view, job)
         if own_ids == task_ids or status.rating.is_trouble:
             statuses.append(status)
+    if not statuses and len(tasks) <= _MAX_ADOPTED_TASKS and not view.cluster.operations.running:
+        # The moves of a drain or a plan are told by that job.
+        of_tasks = filter(None, (task_job_status(view, task) for task in tasks))
+        statuses = [status for status in of_tasks if status.rating.is_trouble]
     return _worst_of(statuses)
 
 

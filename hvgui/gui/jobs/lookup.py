@@ -13,6 +13,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 JOB_OBJECT_NAME = "job"
+LINE_JOB_OBJECT_NAME = "job of the status line"
+"""A job that the status line has adopted has this name until a dialog takes it over."""
 _MAX_FINISHED_JOBS = 10
 """So many are kept with their forecasts. An older one is made anew from its task."""
 DRAIN_REQUESTS = ("drain-node", "stop-cluster-service", "shut-down-node")
@@ -53,6 +55,16 @@ def job_with_task(bridge: Bridge, task: Task | Operation) -> Job[Any] | None:
     """Return the job that a task or an operation belongs to, if it's still kept."""
     for job in jobs_in(bridge)[::-1]:
         if job.has_task(task):
+            return job
+    return None
+
+
+def take_over_job_of_line(bridge: Bridge, work: Task | Operation) -> Job[Any] | None:
+    """Keep the job that the status line has adopted for some work, and return it. It already has its forecast."""
+    for child in bridge.children():
+        job = cast("Job[Any]", child)
+        if child.objectName() == LINE_JOB_OBJECT_NAME and job.has_task(work):
+            job.setObjectName(JOB_OBJECT_NAME)
             return job
     return None
 

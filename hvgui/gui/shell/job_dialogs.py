@@ -45,7 +45,7 @@ from hvgui.gui.features.vms.memory import dialog as memory
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.lookup import job_with_task, latest_work_on
+from hvgui.gui.jobs.lookup import JOB_OBJECT_NAME, job_with_task, latest_work_on, take_over_job_of_line
 
 DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     ImportJob: import_vm.dialog_of_job,
@@ -82,11 +82,12 @@ def open_job(context: CommandContext, work: Task | Operation | Job[Any], *, alon
         return False
     finish_assemblies()
     if isinstance(work, Job):
+        work.setObjectName(JOB_OBJECT_NAME)  # The status line may have adopted it.
         _open(work, None, context)
         return True
     job = job_with_task(context.bridge, work)
     if job is None or (alone and job.chip_title):
-        job = adopt_work(context.bridge, work)
+        job = take_over_job_of_line(context.bridge, work) or adopt_work(context.bridge, work)
     if job is None or job.has_lost_its_vms:
         return False
     _open(job, work.vm, context)

@@ -301,18 +301,16 @@ class LabPanes(QObject):
         dialog.open()
 
     def _open_job_of_status_line(self) -> None:
-        """A job that only the line has adopted is opened by its work, as from Tasks."""
+        """What the line has adopted is opened by its work, because that may be one VM's part of a kept job."""
         status = self.page.status_line.status
         if status is None or status.job is None:
             return
         job = status.job
         work = job.parts[0].work
-        if job in jobs_in(self.cluster_view.bridge):
+        if work is None or job in jobs_in(self.cluster_view.bridge):
             self._open_job(job)
-        elif work is not None:
-            self._context.window.open_job(work)
         else:
-            self._context.window.open_latest_job(job.vms[0])
+            self._context.window.open_job(work)
 
     def _existing(self, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
         """Return the objects that still exist. Views refresh a few times a second, so they may show deleted ones."""

@@ -17,6 +17,7 @@ from hvgui.gui.jobs.lookup import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
+from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.answers.harmed_labs import SUBJECT, pool_lab, san_lab
 from tests.harness.window.job_commands import FIRST_NODE, jobs_of_pool, jobs_of_san, open_job_dialog
@@ -88,8 +89,12 @@ class Watcher:
 
     def opens_dialog_from_line(self):
         self.qtbot.waitUntil(lambda: self.line.status is not None and self.line.status.job is not None)
+        job = self.line.status.job
         press(self.qtbot, self.line, "status show job")
-        return visible_widget(self.app, JobDialog)
+        dialog = visible_widget(self.app, JobDialog)
+        assert dialog.job is job, "a second job would have to wait for its own forecast"
+        assert job in jobs_in(self.app.bridge)
+        return dialog
 
     def opens_dialog_of_failover(self):
         cluster = cluster_of(self.app)
@@ -191,6 +196,23 @@ def test_line_of_a_vm_has_its_own_part_of_a_drain(qtbot, furnished):
         qtbot.waitUntil(lambda rating=rating: watcher.line.status.tone is rating)
     assert watcher.line.status.title.startswith("Clients ")
     assert jobs_in(app.bridge) == [dialog.job], "what the line adopts displaces no job of a dialog"
+
+
+@pytest.mark.thorough
+def test_line_of_a_node_has_the_harm_of_two_moves_and_tasks_opens_the_same_job(qtbot, furnished):
+    app = furnished(_lab_for("vm.live-migrate-ask", "degraded"))
+    line = app.window.panes.page.status_line
+    select_object(app, FIRST_NODE)
+    app.bridge.submit_all(LiveMigrate(vm, NodeId(1), queue=True) for vm in (SUBJECT, SUBJECT + 1))
+    qtbot.waitUntil(lambda: len(cluster_of(app).tasks) == 2)
+    app.window.panes.cluster_view.flush()
+    qtbot.waitUntil(lambda: line.status.job is not None and line.status.tone is Rating.WARNING)
+    job = line.status.job
+    app.window.services.open_job(job.parts[0].task)
+    assert visible_widget(app, JobDialog).job is job
+    select_object(app, CLUSTER)
+    qtbot.wait_for_answers()
+    assert jobs_in(app.bridge) == [job], "the line doesn't delete what a dialog has taken over"
 
 
 @pytest.mark.thorough
