@@ -17,7 +17,7 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.pool_health import present_outage
 from hvgui.cluster.rules.storage.storage_access import Access, needed_disks, volume_access, volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
@@ -47,6 +47,7 @@ from hvgui.gui.details.status import (
 )
 from hvgui.gui.details.step_status import real_step_status
 from hvgui.gui.details.stopped_cluster import shut_down
+from hvgui.gui.jobs.phase import phase_of_task
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.balancing import RESOURCES, move_text
@@ -387,11 +388,9 @@ def _of_ended_task(cluster_view: ClusterView, task: Task | None) -> Status | Non
     if task.state is TaskState.SUCCEEDED:
         return None
     title = tr("{task}: {state}", task=tr(TASK_KINDS[task.kind]), state=tr(TASK_STATES[task.state]))
-    tone = _TONES_OF_ENDS.get(task.state, Rating.WARNING)
-    return Status(sentence(task.message) or title, "", tone, result_ns=task.ended_ns or 0)
+    return Status(sentence(task.message) or title, "", phase_of_task(task).rating, result_ns=task.ended_ns or 0)
 
 
-_TONES_OF_ENDS = {TaskState.FAILED: Rating.BAD, TaskState.CANCELLED: NEUTRAL}
 _RUNNING_TITLES = {
     TaskKind.START: "{vm} is starting on {node}",
     TaskKind.FAILOVER: "{vm} is failing over to {node}",
@@ -523,9 +522,8 @@ def _of_tasks(cluster_view: ClusterView, ref: Ref) -> Status | None:
     queued = len(active) - running
     more = counted(queued, "{count} is queued.", "{count} are queued.") if queued else ""
     actions = [skip_action(), StatusAction(tr("Show tasks"), "view.tasks", (ref,))]
-    migrations = tuple(vm_ref(task.vm) for task in active if task.kind.is_migration and task.can_cancel)
-    if migrations and cluster_view.bridge.following is None:
-        actions.append(StatusAction(tr("Cancel all"), "task.cancel", migrations))
+    if cluster_view.bridge.following is None:
+        actions += cancel_buttons_of_tasks(cluster_view, [task for task in active if task.kind.is_migration])
     end_ns = job_clock_of(cluster_view.bridge).end_ns(task.id for task in active)
     text = f"{names}. {more}".strip()
     aside = time_until(cluster_view, end_ns)

@@ -22,8 +22,6 @@ from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.requests.core.problems import blockers
 
-RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: NEUTRAL}
-
 
 def forecast_seconds(forecast: JobForecast) -> float | None:
     """Return how long the draft takes. None: `without_duration` says why that isn't known."""
@@ -88,11 +86,9 @@ def with_explanations(answer: Brief, lines: Iterable[str]) -> Brief:
 def unfinished_answer(job: Job[Any], later_tasks: Sequence[Task] = ()) -> Brief:
     """Return why a job has ended without success."""
     unfinished = [part for part in job.parts if part.phase is not JobPhase.DONE]
-    remarks = [Remark(RATINGS_OF_ENDS.get(part.phase, Rating.UNKNOWN), end_text(part)) for part in unfinished]
-    for task in later_tasks:
-        if task.state is not TaskState.SUCCEEDED:
-            rating = RATINGS_OF_ENDS.get(phase_of_task(task), Rating.UNKNOWN)
-            remarks.append(Remark(rating, f"{task.message.removesuffix('.')}."))
+    remarks = [Remark(part.phase.rating, end_text(part)) for part in unfinished]
+    unfinished_tasks = [task for task in later_tasks if task.state is not TaskState.SUCCEEDED]
+    remarks += [Remark(phase_of_task(task).rating, f"{task.message.removesuffix('.')}.") for task in unfinished_tasks]
     if len(job.parts) == 1 and remarks:
         return Brief(remarks[0].text, remarks[0].rating)
     done = tr("{done} of {count} have succeeded.", done=len(job.parts) - len(remarks), count=len(job.parts))

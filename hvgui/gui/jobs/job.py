@@ -26,7 +26,7 @@ from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
-from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, vms_sharing_room
 from hvgui.cluster.values.ids import VmId
@@ -341,8 +341,8 @@ class Job(QObject, Generic[D]):
             return Brief(self._crash_message, Rating.BAD)
         if self.phase is JobPhase.DRAFTING and self.bridge.is_in_past:
             return Brief(self.why_frozen())
-        if len(self.parts) == 1 and self.parts[0].refusal:
-            return Brief(self.parts[0].refusal, Rating.BAD if self.parts[0].was_refused else NEUTRAL)
+        if len(self.parts) == 1 and (refusals := self.parts.refusals):
+            return Brief(refusals[0].text, refusals[0].rating)
         return self.backend.status()
 
     # From one phase to the next. An override keeps its own state in step, and calls `super()`.

@@ -7,7 +7,9 @@ from dataclasses import dataclass
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation, Task
+from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.metrics import MigrationProgress
+from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.model.task_log import TaskLog
@@ -94,6 +96,11 @@ class JobParts(tuple[JobPart, ...]):
     def works(self) -> list[Task | Operation]:
         """The operation or task of each part that has one, running or ended."""
         return [part.work for part in self if part.work is not None]
+
+    @property
+    def refusals(self) -> list[Remark]:
+        """Why some have ended without being carried out."""
+        return [Remark(Rating.BAD if part.was_refused else NEUTRAL, part.refusal) for part in self if part.refusal]
 
     @property
     def have_active(self) -> bool:

@@ -6,6 +6,7 @@ import enum
 from collections.abc import Iterable
 
 from hvgui.cluster.records.tasks import Operation, Task, TaskState
+from hvgui.cluster.results.rating import NEUTRAL, Rating
 
 
 class JobPhase(enum.Enum):
@@ -38,7 +39,15 @@ class JobPhase(enum.Enum):
         """Whether the job is known to have ended without doing what was asked."""
         return self in (JobPhase.FAILED, JobPhase.CANCELED)
 
+    @property
+    def rating(self) -> Rating:
+        """The color of work in this phase, before its harm is counted."""
+        if self.is_active:
+            return Rating.IN_PROGRESS
+        return _RATINGS_OF_ENDS.get(self, Rating.UNKNOWN)
 
+
+_RATINGS_OF_ENDS = {JobPhase.DONE: Rating.GOOD, JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: NEUTRAL}
 _PHASES_OF_TASKS = {
     TaskState.QUEUED: JobPhase.RUNNING,
     TaskState.RUNNING: JobPhase.RUNNING,

@@ -11,7 +11,7 @@ from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import HARM, led_by_harm, under_headline
 from hvgui.cluster.results.incident import VmRecovery
 from hvgui.cluster.results.incident_text import incident_sentence
-from hvgui.cluster.results.rating import NEUTRAL, Rating
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.failures.modes import HEARTBEATS, RANDOM
@@ -96,8 +96,7 @@ class OutageAnswer:
 
 def _outage_brief(job: FailureJob, harm: Harm) -> Brief:
     if job.phase in (JobPhase.FAILED, JobPhase.CANCELED):
-        reason = next(part.refusal for part in job.parts if part.refusal)
-        return Brief(reason, Rating.BAD if job.phase is JobPhase.FAILED else NEUTRAL)
+        return Brief(job.parts.refusals[0].text, job.phase.rating)
     if job.account is None and not job.draft.name and job.draft.mode is not RANDOM:
         return Brief(tr("The events of this failure are no longer kept."))
     brief = Brief(tr("No VM was interrupted"), Rating.GOOD)

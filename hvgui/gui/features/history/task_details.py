@@ -8,12 +8,12 @@ from PySide6.QtWidgets import QTreeWidgetItem
 
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task, TaskState
-from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.history.task_list import TaskRow, ref_of_operation, status_of, task_values, what_of
+from hvgui.gui.jobs.phase import phase_of_task
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.figures import is_task_assumed
 from hvgui.gui.model.labels.states import TASK_STATES
@@ -26,7 +26,6 @@ from hvgui.gui.widgets.controls import WrappedLabel, selectable
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 
-_RATINGS = {TaskState.FAILED: Rating.BAD, TaskState.SUCCEEDED: Rating.GOOD}
 _CAPTIONS = (
     "Task",
     "State",
@@ -101,7 +100,7 @@ class TaskDetails(AnswerPage):
             label.setText(lines.get(caption, ""))
             self.form.setRowVisible(label, caption in lines)
         sentence = f"{lines[tr('Task')]}: {lines[tr('State')]}. {lines.get(tr('Reason'), '')}"
-        self.answer.show_sentence(sentence.strip(), _RATINGS.get(self._row.task.state, Rating.IN_PROGRESS))
+        self.answer.show_sentence(sentence.strip(), phase_of_task(self._row.task).rating)
 
     def _add_events(self, events: Iterable[Event]) -> None:
         for event in events:

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.vms.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.labels.states import (
     PHASES,
     TASK_KINDS,
@@ -148,22 +148,6 @@ def has_passes(task: Task) -> bool:
 def pass_per_mille(progress: MigrationProgress) -> int:
     """Return how much of this pass has been sent, 0..1000."""
     return min(1000, int(1000 * progress.pass_done_share))
-
-
-def pass_text(progress: MigrationProgress) -> str:
-    """Return what a pass has left, which agrees with its percentage, and what the guest has changed behind it.
-
-    Together they are the memory that the target lacks.
-    """
-    left_bytes = progress.pass_left_memory_bytes
-    if left_bytes is None:
-        return tr("{left} left", left=format_bytes(progress.rest_bytes))
-    changed_bytes = progress.remaining_memory_bytes - left_bytes
-    template = "{left} of {whole} left"
-    if changed_bytes > progress.pass_memory_bytes // 100:
-        template = "{left} of {whole} left, and {changed} changed again"
-    whole = format_bytes(progress.pass_memory_bytes)
-    return tr(template, left=format_bytes(left_bytes), whole=whole, changed=format_bytes(max(0, changed_bytes)))
 
 
 def rough_time_left(progress: MigrationProgress | None) -> str:

@@ -279,7 +279,7 @@ def _with_marks(job: MigrateJob, part: JobPart, brief: Brief) -> Brief:
 
 def _of_several_sent(job: MigrateJob) -> Brief:
     ended_tasks = [part.task for part in job.parts if part.task is not None and part.phase.is_over]
-    refusals = [Remark(Rating.BAD if part.was_refused else NEUTRAL, part.refusal) for part in job.parts if part.refusal]
+    refusals = job.parts.refusals
     names = {part.vm: part.vm_name for part in job.parts}
     if job.phase.is_over:
         return with_remarks(sentences.several_after(ended_tasks, job.due_count, names.__getitem__), refusals)

@@ -18,6 +18,7 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.pass_chart import PassBar
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
 from hvgui.gui.jobs.figures import time_left, whole_time
+from hvgui.gui.jobs.phase import phase_of_task
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.measured import compared_with_forecast
 from hvgui.gui.model.migration import step_titles
@@ -117,9 +118,7 @@ class MeasuredMigration:
         if self.task.state is TaskState.CANCELLED:
             stayed = tr("{vm} stayed on {source}.", **self._names)
             return Brief(f"{self.task.message} {stayed}", NEUTRAL)
-        if self.task.state is TaskState.FAILED:
-            return Brief(self.task.message, Rating.BAD)
-        return Brief(self.task.message)
+        return Brief(self.task.message, phase_of_task(self.task).rating)
 
     def _result(self) -> Brief:
         blackout_seconds = self.outcome.blackout_seconds

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds, in_seconds
-from hvgui.gui.jobs.answers import RATINGS_OF_ENDS, end_text
+from hvgui.gui.jobs.answers import end_text
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import time_figures
 from hvgui.gui.jobs.part import JobPart
@@ -121,11 +121,11 @@ class CompatibilityJob(RequestJob):
     def answer(self) -> Brief:
         if self.phase is JobPhase.CANCELED and self.parts[-1].phase is JobPhase.DONE:
             outcome = tr("{vm} runs again with its old settings.", vm=self._name)
-            return Brief(tr("The change was canceled"), RATINGS_OF_ENDS[self.phase], outcome=outcome)
+            return Brief(tr("The change was canceled"), self.phase.rating, outcome=outcome)
         if self.phase.can_be_tried_again:
             ended = (part for part in self.parts if part.work is not None or part.refusal)
             why = " ".join(end_text(part) for part in ended if part.phase is not JobPhase.DONE)
-            return Brief(tr("{vm} wasn't restarted", vm=self._name), RATINGS_OF_ENDS[self.phase], outcome=why)
+            return Brief(tr("{vm} wasn't restarted", vm=self._name), self.phase.rating, outcome=why)
         return super().answer()
 
     def result(self) -> Brief:

@@ -32,7 +32,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob, Goal, vms_concerned
 from hvgui.gui.jobs.figures import whole_time
-from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.remarks import remarks_of
@@ -77,7 +77,6 @@ _HEADLINES = {
         "The VMs are back on {nodes}",
     ),
 }
-_RATINGS_OF_ENDS = {TaskState.FAILED: Rating.BAD, TaskState.CANCELLED: NEUTRAL}
 
 
 # Before it is sent
@@ -162,8 +161,7 @@ def _doubts(job: DrainJob) -> list[Remark]:
 def _describe_sent_drain(job: DrainJob, view: ClusterView | None) -> Brief:
     moves = job.moves()
     describe = _during if job.phase.is_active else _after
-    refusals = [Remark(Rating.BAD if part.was_refused else NEUTRAL, part.refusal) for part in job.parts if part.refusal]
-    brief = with_moves(extended(describe(job, moves), refusals), moves, job)
+    brief = with_moves(extended(describe(job, moves), job.parts.refusals), moves, job)
     return extended(brief, _lasting_problems(job, view))
 
 
@@ -219,7 +217,7 @@ def _after(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
     worst = next((work for work in operations if work.state is not TaskState.SUCCEEDED), None)
     if worst is not None:
         sentence, *reasons = sentences_of(worst.message) or (tr("How it has ended isn't known."),)
-        rating = _RATINGS_OF_ENDS.get(worst.state, Rating.UNKNOWN)
+        rating = phase_of_task(worst).rating
         return Brief(sentence, rating, tuple(Remark(Rating.IN_PROGRESS, reason) for reason in reasons))
     seconds = in_seconds(max(work.ended_ns or 0 for work in operations) - min(work.asked_ns for work in operations))
     brief = Brief(done, Rating.GOOD, figures=(whole_time(seconds),))

@@ -23,7 +23,7 @@ from hvgui.gui.features.vms.import_vm.identities import IdCard, IdChange, ShownC
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.steps import seconds_of
-from hvgui.gui.jobs.answers import RATINGS_OF_ENDS, with_reasons
+from hvgui.gui.jobs.answers import with_reasons
 from hvgui.gui.jobs.figures import copy_figures, space_figures, speed_figures, time_figures, whole_time
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.sent_answer import describe_sent
@@ -278,8 +278,7 @@ def _after_a_bad_end(job: ImportJob) -> Brief:
 
 def _failures(job: ImportJob) -> list[Remark]:
     """Return the worst first."""
-    failed = [new for new in job.new_vms if new.failure]
-    failures = [Remark(RATINGS_OF_ENDS.get(new.phase, Rating.UNKNOWN), new.failure) for new in failed]
+    failures = [Remark(new.phase.rating, new.failure) for new in job.new_vms if new.failure]
     return sorted(failures, key=lambda failure: -failure.rating.rank)
 
 

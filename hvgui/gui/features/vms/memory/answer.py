@@ -28,7 +28,7 @@ from hvgui.gui.features.vms.memory.judge import (
 )
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
 from hvgui.gui.features.vms.memory.squeeze import rivals_of
-from hvgui.gui.jobs.answers import RATINGS_OF_ENDS, end_text, with_explanations
+from hvgui.gui.jobs.answers import end_text, with_explanations
 from hvgui.gui.jobs.figures import time_figures
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.sent_answer import describe_sent
@@ -343,7 +343,5 @@ def _when_done(job: MemoryJob) -> Brief:
 
 def _mishaps(job: MemoryJob) -> list[Remark]:
     """Return what went wrong with the parts of the job."""
-    mishaps = [
-        Remark(RATINGS_OF_ENDS[part.phase], end_text(part)) for part in job.parts if part.phase in RATINGS_OF_ENDS
-    ]
+    mishaps = [Remark(part.phase.rating, end_text(part)) for part in job.parts if part.phase.can_be_tried_again]
     return mishaps[:_MAX_LISTED_PROBLEMS]
