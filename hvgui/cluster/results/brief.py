@@ -21,6 +21,7 @@ _REAL_FAULT = "real-fault"
 _SENTENCE_END = re.compile(r"(?<=[.!?]) (?=[A-Z0-9]|[\w-]+: )")
 """A sentence also begins with the place of a collector's message, such as `quorum:`."""
 
+_MAX_TROUBLES_IN_NOTICE = 3
 _LAST_PERIOD = re.compile(r"(?<!\.)\.$")
 
 
@@ -93,6 +94,13 @@ class Brief(msgspec.Struct, frozen=True):
     def figures_text(self) -> str:
         """Return the figures in a line: `17 s in all, 0.3 s blackout`."""
         return ", ".join(f"{figure.value} {figure.label}" for figure in self.figures)
+
+    @property
+    def notice(self) -> str:
+        """Return the summary, the figures and the worst further trouble, for a place without a list of remarks."""
+        troubles = [as_sentence(remark.text) for remark in self.remarks if remark.rating.is_trouble]
+        sentences = (self.summary, as_sentence(self.figures_text), *troubles[:_MAX_TROUBLES_IN_NOTICE])
+        return " ".join(filter(None, sentences))
 
     @property
     def spoken(self) -> str:

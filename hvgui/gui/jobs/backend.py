@@ -99,6 +99,11 @@ class Backend(QObject):
         """Return the sentence beside the buttons."""
         raise NotImplementedError
 
+    @property
+    def step_ids(self) -> tuple[str, ...]:
+        """The real steps that carry out the job's requests."""
+        return ()
+
     def status(self) -> Brief | None:
         """Return what has to be said in place of the job's own answer, if anything."""
         return None

@@ -12,11 +12,13 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, forecast_remarks
+from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import Rating, worst_rating
+from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
 from hvgui.gui.jobs.backend import Backend, ButtonState, OnRealCluster
-from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
 from hvgui.gui.model.labels.real_steps import step_state, step_text
@@ -203,18 +205,25 @@ class RealBackend(Backend):
             return self._why_not_real()
         return tr("Nothing is sent to {cluster}.", cluster=self._bridge.name)
 
+    @property
+    def step_ids(self) -> tuple[str, ...]:
+        return self._step_ids
+
     def status(self) -> Brief | None:
         if (last := self._last_of_sequence()) is not None:
             _, rating = step_state(last)
             if last.expects_next and not rating.is_trouble:
                 rating = Rating.IN_PROGRESS
             return Brief(step_text(last), rating)
+        steps = self._steps(self._step_ids)
+        cancellations = self._steps(self._cancellation_ids)
         if len(self._step_ids) > 1:
-            return _status_of_several(self._steps(self._step_ids), self._steps(self._cancellation_ids))
-        steps = self._steps(self._cancellation_ids or self._step_ids)
-        if not steps:
+            return _status_of_several(steps, cancellations, self._job.parts)
+        # A cancellation is the latest news, but doesn't hide that the step itself has gone wrong.
+        troubled = [step for step in steps if step.end is not None and step_state(step)[1].is_trouble]
+        step = next(iter(troubled or cancellations or steps), None)
+        if step is None:
             return None
-        step = steps[0]
         _, rating = step_state(step)
         if self._job.has_measurements and not rating.is_trouble and not step.is_canceled:
             return None
@@ -263,11 +272,14 @@ class RealBackend(Backend):
         return no_better_than_afterward(extended(brief, worse), consequences.node_failure)
 
 
-def _status_of_several(steps: Sequence[CarriedStep], cancellations: Sequence[CarriedStep]) -> Brief:
+def _status_of_several(steps: Sequence[CarriedStep], cancellations: Sequence[CarriedStep], parts: JobParts) -> Brief:
     done_count = sum(step.state is RealStepState.DONE for step in steps)
     sentence = tr("{done} of {count} VMs have moved.", done=done_count, count=len(steps))
     remarks = [Remark(step_state(step)[1], step_text(step)) for step in (*steps, *cancellations)]
     troubles = [remark for remark in remarks if remark.rating.is_trouble]
+    noticed = [part.vm_name for part in parts if part.task is not None and is_noticed(part.task)]
+    if noticed:
+        troubles.append(Remark(Rating.WARNING, tr("{vms} had a long blackout.", vms=few_names(noticed))))
     if done_count == len(steps):
         return brief_of(sentence, Rating.GOOD, troubles)
     return brief_of(sentence, Rating.IN_PROGRESS, troubles)

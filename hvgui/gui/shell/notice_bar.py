@@ -9,6 +9,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.theme import set_tone
@@ -16,6 +17,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, hbox, selectable, spring, vbox
 from hvgui.gui.widgets.icon_widgets import IconButton, ToneIcon
 
+_INFORMATION = (Ink.ACCENT, Rating.IN_PROGRESS, Rating.GOOD)
 _MAX_LINES = 4
 _INFO_MS = 6000
 _MAX_NOTICE_WIDTH = 720
@@ -55,7 +57,8 @@ class NoticeBar(QFrame):
 
     def show_message(self, text: str, tone: Tone = Ink.ACCENT) -> None:
         """Show a notice. Simultaneous notices are listed below each other."""
-        if tone is Ink.ACCENT or not self.isVisible():
+        is_information = tone in _INFORMATION
+        if is_information or not self.isVisible():
             self._lines = []
         if text not in self._lines:
             self._lines.append(text)
@@ -65,7 +68,7 @@ class NoticeBar(QFrame):
         self._place()
         self.show()
         self.raise_()
-        if tone is Ink.ACCENT:
+        if is_information:
             self._timer.start()
         else:
             self._timer.stop()

@@ -212,6 +212,8 @@ QFrame[role="tile"] { background: $card; border: 1px solid $border; border-radiu
 QFrame[role="card"] { background: $base; border: 1px solid $border; border-radius: 6px; }
 QFrame[role="notice"] { background: $raised; border: 1px solid $border; border-left: 4px solid $warning;
     border-radius: 5px; }
+QFrame[role="notice"][tone="good"] { border-left-color: $good; }
+QFrame[role="notice"][tone="muted"] { border-left-color: $muted; }
 QFrame[role="notice"][tone="bad"] { border-left-color: $bad; }
 QFrame[role="notice"][tone="accent"] { border-left-color: $accent; }
 QFrame[role="answer"] { background: $blue_band; border: none; border-radius: 8px; }

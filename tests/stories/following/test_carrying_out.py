@@ -11,16 +11,19 @@ import re
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QPushButton
 
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.tasks import MigrationResult
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.exchange.runbook.plan import code_of
 from hvgui.gui.details.current_status import status_of
+from hvgui.gui.details.line_jobs import LineJobs
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
@@ -137,7 +140,16 @@ class Administrator:
         self.send()
         step = self.settle()
         assert (step.sent.goal.kind, step.state) == (kind, RealStepState.DONE), step.result
-        assert self.followed.window.notice.text.startswith(f"Done: {step.sent.title}.")
+        if kind is RealStepKind.DRAIN:
+            self.sees_answer_in_notice(visible_widget(self.app, JobDialog))
+        else:
+            assert self.followed.window.notice.text.startswith(f"Done: {step.sent.title}.")
+
+    def sees_answer_in_notice(self, dialog):
+        notice = self.followed.window.notice
+        answer = dialog.brief()
+        assert notice.text.startswith(answer.summary)
+        assert notice.property("tone") == answer.rating.value
 
 
 @pytest.fixture
@@ -204,6 +216,7 @@ def test_changes_are_allowed_by_name_and_a_migration_is_confirmed_measured_and_l
     assert admin.settle().state is RealStepState.DONE
     assert len(admin.applied) == 1
     qtbot.waitUntil(lambda: dialog.banner.words.text().startswith("SQL01 moved to "))
+    admin.sees_answer_in_notice(dialog)
     assert followed.cluster.vms[vm.vm].owner == followed.node(target)
 
     followed.controls.steps_button.click()
@@ -391,7 +404,7 @@ def test_migration_of_somebody_else_is_canceled(admin, qtbot):
 
 
 @pytest.mark.thorough
-def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_open(qtbot, follow, record):
+def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_open(qtbot, follow, record, monkeypatch):
     admin = Administrator(qtbot, follow, record, None)
     followed = admin.followed
     admin.allow()
@@ -407,6 +420,10 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     )
     followed.window.notice.dismiss()
     FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
+    admin.sees_answer_in_notice(dialog)
+    with monkeypatch.context() as patch:
+        patch.setattr(LineJobs, "kept", lambda _: [])  # A new window has no job of it.
+        FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
     assert followed.window.notice.text.startswith("Sent: Drain HV01.")
     dialog.buttons.stop.click()
     assert admin.confirmation().sentence.text() == "Stop the drain of HV01 on the real cluster?"
@@ -571,6 +588,10 @@ def test_several_vms_migrate_with_one_confirmation_and_one_is_no_longer_waited_f
     qtbot.waitUntil(lambda: "2 of 3 VMs have moved." in dialog.answer.text)
     assert dialog.answer.brief.rating is Rating.WARNING
     assert "WEB02" not in dialog.graphs.passes.accessibleName()
+    admin.sees_answer_in_notice(dialog)
+    part = dialog.job.parts[0]
+    part.task = replace(part.task, result=MigrationResult(60.0, 1, 30.0, GIB, True))
+    assert f"{part.vm_name} had a long blackout." in dialog.brief().text
 
 
 def _migrate_a_neighbor(admin, vm):

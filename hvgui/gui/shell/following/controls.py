@@ -9,13 +9,12 @@ from PySide6.QtCore import QEvent, QObject, Qt, QTimer
 from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QApplication, QPushButton, QWidget
 
-from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.recording.source import SignInSource
 from hvgui.gui.model.labels.following import kind_text
-from hvgui.gui.model.labels.real_steps import step_state, step_text
 from hvgui.gui.shell import elevation
 from hvgui.gui.shell.following.notifications import Notifier
+from hvgui.gui.shell.following.step_notices import StepNotices
 from hvgui.gui.shell.following.time_controls import TimeControls
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -62,7 +61,6 @@ class FollowingControls(QObject):
             preview = Label(tr("Preview"), self.band, role="new")
             preview.setToolTip(tr("Following and changing a cluster haven't run on real servers yet."))
             self.band.row.addWidget(preview, 0, Qt.AlignmentFlag.AlignVCenter)
-        self._steps_seen = {step.sent.id: step_text(step) for step in self._bridge.steps if not step.is_open}
         if status.is_this_computer and elevation.can_elevate():
             self._add_restart_button()
         self.steps_button, self.allow_button = map(self._band_button, ("file.steps", "file.allow-changes"))
@@ -86,7 +84,7 @@ class FollowingControls(QObject):
         self._bridge.steps_changed.connect(self._show_steps)
         panes.cluster_view.folders.changed.connect(self._keep_folders)
         self._show_buttons()
-        self._announce_steps()
+        StepNotices(panes.cluster_view, window.notice, self)
 
     def _add_restart_button(self) -> None:
         """Offer more rights while a query is denied. Hyper-V Administrators can list VMs, but may not read the rest."""
@@ -133,17 +131,6 @@ class FollowingControls(QObject):
     def _show_steps(self) -> None:
         self._show_buttons()
         self._window.registry.refresh()
-        self._announce_steps()
-
-    def _announce_steps(self) -> None:
-        """Say that a step has been sent, waits or has ended, also if its dialog is closed or hvgui was."""
-        news = [step for step in self._bridge.steps if self._steps_seen.get(step.sent.id) != step_text(step)]
-        # The last message stays, and a step that has worked must not hide one that hasn't.
-        for step in sorted(news, key=lambda step: step_state(step)[1].is_trouble):
-            self._steps_seen[step.sent.id] = step_text(step)
-            rating = step_state(step)[1]
-            tone = rating if rating.is_trouble else Ink.ACCENT
-            self._window.show_message(step_text(step), tone)
 
     def _confirm(self, wanted: WantedStep) -> None:
         from hvgui.gui.shell.following.confirm_step import ConfirmStep  # noqa: PLC0415  not before it is wanted

@@ -10,8 +10,6 @@ from PySide6.QtCore import QObject, QPoint, Qt
 from PySide6.QtWidgets import QCheckBox, QMenu
 
 from hvgui.cluster.results.brief import Brief, extended
-from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.tones import Ink
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.balancing.balance import export
@@ -86,8 +84,8 @@ class _HaltNotice(QObject):
         self._withdraw()
         if not self._job.is_watched:
             brief = sent_answer(self._job, self._view)
-            self._text = tr("Balance: {what}", what=brief.summary)
-            self._window.show_message(self._text, Rating.WARNING if brief.rating.is_trouble else Ink.ACCENT)
+            self._text = tr("Balance: {what}", what=brief.notice)
+            self._window.show_message(self._text, brief.rating)
 
     def _withdraw(self) -> None:
         if self._text:
