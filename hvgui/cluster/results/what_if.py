@@ -11,7 +11,7 @@ from hvgui.cluster.records.storage_pool import DriveKey
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import remark_on_job
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text, worst_blackout_seconds
 from hvgui.cluster.results.verdict import (
     OF_DOWN_VMS,
@@ -135,6 +135,13 @@ def judge_failure(verdict: FailureVerdict, harm: Harm) -> VerdictValue:
     return verdict.value
 
 
+def rate_failure(verdict: FailureVerdict, harm: Harm) -> Rating:
+    """Return the color of a failure. A fault that was read is at least amber, even if its effect isn't known."""
+    if harm.risks:
+        return worst_rating(verdict.rating, Rating.WARNING)
+    return verdict.rating
+
+
 class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The result of one case."""
 
@@ -196,6 +203,8 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def rating(self) -> Rating:
         """Return the rating that gives the case its color."""
+        if self.verdict is not None:
+            return rate_failure(self.verdict, self.harm)
         return self.value.rating
 
     def troubles_about(self, aspect: Aspect) -> list[Statement]:

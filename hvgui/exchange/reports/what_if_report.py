@@ -13,7 +13,7 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import clients_sentences
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport, outcomes_of
 from hvgui.cluster.rules.knowledge.figures import (
     stand_in_note,
@@ -213,7 +213,7 @@ def pair_matrix(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list[
 
 def has_assumed_figures(outcome: WhatIfOutcome, cluster: Cluster) -> bool:
     """Return whether the figures of a trial get the mark of assumed values."""
-    if outcome.rating is Rating.UNKNOWN:
+    if outcome.value is VerdictValue.UNKNOWN:
         reasons = () if outcome.verdict is None else outcome.verdict.reasons
         return bool(outcome.doubt) or any(reason.gap is not None for reason in reasons)
     # A known fault gives the answer its color, but makes no figure more certain.

@@ -12,7 +12,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.brief import Remark, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     Failure,
@@ -20,7 +20,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
-from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, rate_failure
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.values.ids import NodeId
@@ -73,9 +73,18 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
         if verdict.reason(ReasonCode.ALREADY_DOWN):
             text = "Its other clustered VMs run again within {span}."
         why.append(tr(text, span=span))
-    return FailureText(
-        stated.rating, stated.title, " ".join(filter(None, why)), outcome.harm.caveats, f"{stated.title}."
-    )
+    words = FailureText(stated.rating, stated.title, " ".join(filter(None, why)), gist=f"{stated.title}.")
+    return _with_known_faults(words, verdict, outcome)
+
+
+def _with_known_faults(words: FailureText, verdict: FailureVerdict, outcome: WhatIfOutcome) -> FailureText:
+    """Return the words with what endangers the restarts, in the color that What if gives the same failure."""
+    words = words._replace(remarks=outcome.harm.caveats + words.remarks)
+    rating = rate_failure(verdict, outcome.harm)
+    if rating is verdict.rating:
+        return words
+    fault = sentences_of(outcome.harm.risks[0].text)[0]
+    return words._replace(tone=rating, gist=f"{words.gist} {fault}")
 
 
 def _without_if_clause(cluster: Cluster, verdict: FailureVerdict, sentence: str) -> str:
@@ -92,9 +101,15 @@ def _without_if_clause(cluster: Cluster, verdict: FailureVerdict, sentence: str)
 
 
 def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureText:
-    """Describe what the failure of its node does to a VM. The color is that of the verdict on the node."""
-    node = node_name(cluster, vm.owner)
+    """Describe what the failure of its node does to a VM. The color is that of the node's failure."""
     verdict = _verdict_of(cluster, outcome)
+    return _with_known_faults(_describe_fate(cluster, vm, outcome, verdict), verdict, outcome)
+
+
+def _describe_fate(
+    cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome, verdict: FailureVerdict
+) -> FailureText:
+    node = node_name(cluster, vm.owner)
     fate = next((fate for fate in outcome.fates if fate.vm == vm.id), None)
     if fate is None:
         return _unknown(node, outcome.refused or tr("The simulation has no result for {name}.", name=vm.name))
@@ -138,7 +153,7 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         title = tr("{restart}, but {harm}", restart=title, harm=harm)
     gist = _gist_of_restart(verdict, node, target, is_in_doubt=bool(doubt), is_cut_off=fate.is_cut_off)
     why = " ".join(filter(None, why_parts))
-    return FailureText(verdict.rating, title, why, outcome.harm.caveats + _low_on_memory(fate.node, outcome), gist)
+    return FailureText(verdict.rating, title, why, _low_on_memory(fate.node, outcome), gist)
 
 
 def _gist_of_restart(verdict: FailureVerdict, node: str, target: str, *, is_in_doubt: bool, is_cut_off: bool) -> str:

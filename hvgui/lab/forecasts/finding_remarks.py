@@ -10,13 +10,13 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Brief, Remark, extended, judged, led_by
+from hvgui.cluster.results.brief import Brief, Remark, extended, judged
 from hvgui.cluster.results.harm import Harm, HarmKind
 from hvgui.cluster.results.harm_answer import at_most_amber, clients_sentences, rated
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.verdict import FailureVerdict
-from hvgui.cluster.results.what_if import judge_failure
+from hvgui.cluster.results.what_if import rate_failure
 from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
@@ -137,12 +137,8 @@ def with_rating_of_job(brief: Brief, harm: Harm) -> Brief:
 def with_rating_of_failure(brief: Brief, harm: Harm, verdict: FailureVerdict) -> Brief:
     """Return the answer on a failure with its caveats, in the color that What if gives the same failure."""
     brief = replace(brief, remarks=(*harm.caveats, *brief.remarks))
-    rating = judge_failure(verdict, harm).rating
-    if harm.risks and rating is Rating.UNKNOWN:
-        # A fault that was read says more than a time which assumes that it does no harm.
-        return replace(led_by(brief, harm.risks[0]), rating=rating)
     reason = harm.risks[0] if harm.risks else Remark(brief.rating, brief.sentence)
-    return judged(brief, replace(reason, rating=rating))
+    return judged(brief, replace(reason, rating=rate_failure(verdict, harm)))
 
 
 def caveats_of(problems: Iterable[Problem], notes: Collection[str] = ()) -> tuple[Remark, ...]:

@@ -24,7 +24,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
-from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, rate_failure
 from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.knowledge.capacity_needs import find_night_doubt
 from hvgui.cluster.rules.knowledge.facts import source_of
@@ -138,6 +138,8 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
             detail = "The failures are being simulated"
         elif reason.code is ReasonCode.UNSETTLED:
             detail = "VMs are waiting for a node"
+        if node in evidence.crashes and rating is Rating.UNKNOWN:
+            rating = rate_failure(verdicts[node], evidence.crashes[node].harm)
     elif overall.value is VerdictValue.YES and endangered:
         return _on_node(Rating.WARNING, "A VM may not restart", "Fix the faults first", endangered[0])
     elif overall.value is VerdictValue.YES and evidence.crashes:

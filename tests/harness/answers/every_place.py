@@ -20,7 +20,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.capacity import CapacityReport
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.results.verdict import FailureVerdict, ReasonCode, VerdictValue
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfReport
@@ -206,10 +206,14 @@ def disagreements(lab: Lab) -> Iterator[str]:
         "What if's report": shown(report.tone, report.conclusion.partition(". ")[0]),
         "Capacity": shown(capacity.node_failure.rating, capacity.answer.text),
     }
+    worst = max(report.outcomes, key=badness_of)
+    colors = dict.fromkeys(places, expected.color)
+    if worst.harm.risks:  # Only a trial finds the faults that endanger a restart.
+        colors["Health's card"] = colors["What if"] = worst_rating(expected.color, Rating.WARNING)
     yield from (
         f"{place} shows {answer}, and the overview {expected}"
         for place, answer in places.items()
-        if answer.color is not expected.color or (expected.load and answer.load not in (None, expected.load))
+        if answer.color is not colors[place] or (expected.load and answer.load not in (None, expected.load))
     )
     is_yes = _BY_COLOR[expected.color].answer == "yes"
     promises = {
@@ -247,6 +251,7 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
         assert verdict is not None
         page, asked = node_forecast_of(cluster, outcome), lab.forecast("crash-node", node=node.name).brief
         assert asked is not None
+        expected = worst_rating(verdict.rating, Rating.WARNING) if outcome.harm.risks else verdict.rating
         colors = {"its page": page.tone, "its confirmation": asked.rating}
         colors["its row in What if"] = outcome.rating
         colors["What if it fails"] = case_brief(outcome, cluster, report).rating
@@ -255,7 +260,7 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
         yield from (
             f"{node.name}: {place} is {color}, and its verdict {verdict.value}"
             for place, color in colors.items()
-            if color is not verdict.rating
+            if color is not expected
         )
         load = shown(page.tone, page.why).load
         if load and shown(asked.rating, asked.text).load != load:

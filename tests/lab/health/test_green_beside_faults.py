@@ -25,6 +25,7 @@ from hvgui.lab.what_if.trial import run_trial
 from hvgui.lab.what_if.trial_verdicts import with_verdict
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.verdicts.failures import FailureVerdicts
+from tests.harness.answers.every_place import disagreements
 from tests.harness.inventories.read_in_full import Json, disk_entry, full_inventory, imported, vm_in
 
 pytestmark = pytest.mark.thorough
@@ -83,6 +84,19 @@ def test_every_place_names_the_vm_that_no_failover_starts(inventory: Json, ratin
     lab.crash(cluster.nodes[web.owner].name)
     lab.run(minutes=10)
     assert not lab.vms["WEB"].is_running
+
+
+def test_missing_parent_disk_is_amber_wherever_a_crash_is_tried(tmp_path: Path) -> None:
+    inventory = web_alone()
+    parent = r"C:\ClusterStorage\Volume2\WEB\base.vhdx"
+    vm_in(inventory, "WEB")["HardDrives"][0].update(VhdType="Differencing", ParentPaths=[parent], MissingParent=parent)
+    lab = imported(inventory, tmp_path)
+    cluster = lab.world.cluster
+    web = cluster.vms[lab.vms["WEB"].id]
+    outcome = with_verdict(FailureVerdicts(cluster), run_trial(lab.world, WhatIfCase(WhatIfKind.CRASH, (web.owner,))))
+    assert (outcome.value.answer, outcome.rating) == ("unknown", Rating.WARNING)
+    assert "WEB" in node_forecast_of(cluster, outcome).gist
+    assert list(disagreements(lab)) == []
 
 
 @pytest.mark.parametrize("state", ["Running", "PausedCritical"])

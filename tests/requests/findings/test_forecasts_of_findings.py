@@ -54,8 +54,7 @@ def test_failure_warns_of_what_endangers_the_starts(kind: str) -> None:
     assert list(map(str, result.problems)).count(warning_of(cluster, kind)) == 1
     assert warning_of(cluster, kind) in result.brief.text.splitlines()
     assert result.brief.sentence == warning_of(cluster, kind)
-    # Such a fault leaves open whether the cluster sustains the failure, as What if says too.
-    assert result.brief.rating is Rating.UNKNOWN
+    assert result.brief.rating is Rating.WARNING
     assert "None stays offline" not in result.brief.text
 
 

@@ -223,8 +223,7 @@ def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
         if (gap := verdict.reasons[0].gap) is not None:
             yield Remark(Rating.UNKNOWN, gap_remedy(cluster, gap))
         for reason in verdict.reasons[1:]:
-            reason_rating = rating if reason.code.verdict is verdict.value else reason.code.verdict.rating
-            yield Remark(reason_rating, reason_sentence(cluster, reason))
+            yield Remark(reason.code.verdict.rating, reason_sentence(cluster, reason))
     elif outcome.doubt and outcome.value is not VerdictValue.UNKNOWN:
         yield Remark(Rating.UNKNOWN, tr("The result isn't certain, because {doubt}.", doubt=outcome.doubt))
     elif outcome.doubt:

@@ -34,7 +34,7 @@ def case_figures(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -> tu
         return ()
     figures = islice((*_harm(outcome, rating), *_course(outcome)), _FIGURES_OF_A_CASE)
     is_assumed = has_assumed_figures(outcome, cluster)
-    if rating is Rating.UNKNOWN:
+    if outcome.value is VerdictValue.UNKNOWN:
         return tuple(Figure(marked(figure.value, is_assumed), figure.label) for figure in figures)
     return tuple(replace(figure, value=marked(figure.value, is_assumed)) for figure in figures)
 
