@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Event, EventReason
+from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.harm import SECONDS_AFTER_JOB, Harm, HarmKind, VmHarm
 from hvgui.cluster.rules.blackout import harm_of_move
 from hvgui.cluster.rules.quorum import quorum_status
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, World
@@ -49,7 +50,8 @@ class HarmWatch:
     Make it before the requests, and call `harm` when they have ended. What is down before is never counted.
     """
 
-    def __init__(self, world: World, requests: Sequence[Request]) -> None:
+    def __init__(self, world: World, requests: Sequence[Request], awaited: Collection[TaskId] = ()) -> None:
+        """`awaited`: the tasks and operations of a job that is already running."""
         self._asked_ns = world.now_ns
         self._before = dict(world.cluster.vms)
         self._had_quorum = bool(quorum_status(world.cluster).active)
@@ -59,6 +61,13 @@ class HarmWatch:
         self._asked_to_stop.update(_stopping_on_request(world))
         self._own_vms = {getattr(request, "vm", None) for request in requests}
         self._is_about_nodes = self._own_vms <= {None}
+        cluster = world.cluster
+        self._awaited = frozenset(awaited)
+        self._earlier_tasks = frozenset(cluster.tasks)
+        self._draining = {node.id for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
+        self._nodes_in_service = {node.id for node in cluster.nodes.values() if node.takes_vms}
+        self._links = dict(cluster.links)
+        self._awaits_nodes = any(work.id in self._awaited and work.vm is None for work in cluster.operations.running)
 
     def harm(self, world: World, so_far: Recorder, ended_ns: int | None, is_late: Callable[[], bool]) -> Harm:
         """Let `world` run on, and return the harm.
@@ -76,7 +85,7 @@ class HarmWatch:
         events = [event for event in (*so_far.events, *later.events) if not self._was_asked_for(event.vm)]
         job_end_ns = world.now_ns if ended_ns is None else ended_ns
         tasks = (*so_far.tasks, *later.tasks)
-        entries = list(self._of_tasks(world, tasks, job_end_ns))
+        entries = list(self._of_tasks(world, self._without_other_jobs(world, tasks), job_end_ns))
         entries += self._of_events(world, events, tasks)
         entries += self._of_network(world, events)
         entries += self._lasting(world, events)
@@ -157,6 +166,22 @@ class HarmWatch:
                 if vm not in world.without_network:
                     seconds = in_seconds(back_ns.get(vm, world.now_ns) - began_ns)
                 yield VmHarm(vm, world.cluster.vms[vm].name, HarmKind.NO_NETWORK, began_ns, seconds)
+
+    def _without_other_jobs(self, world: World, tasks: Sequence[Task]) -> Sequence[Task]:
+        """Leave out the tasks of jobs that were already running, unless this job can make their moves worse."""
+        if not self._own_vms and not self._awaited:
+            return tasks  # Nothing tells what belongs to the job.
+        cluster = world.cluster
+        own_tasks = [task for task in tasks if not self._is_of_other_job(task)]
+        shares_links = self._awaits_nodes or any(task.kind.is_migration for task in own_tasks)
+        in_service = {node.id for node in cluster.nodes.values() if node.takes_vms}
+        changes_routes = not self._nodes_in_service <= in_service or self._links != cluster.links
+        return tasks if shares_links or changes_routes else own_tasks
+
+    def _is_of_other_job(self, task: Task) -> bool:
+        if task.id in self._awaited or task.vm in self._own_vms:
+            return False
+        return task.id in self._earlier_tasks or (task.kind.is_migration and task.source in self._draining)
 
     def _of_tasks(self, world: World, tasks: Iterable[Task], job_end_ns: int) -> Iterator[VmHarm]:
         cluster = world.cluster

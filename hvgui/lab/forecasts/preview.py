@@ -438,7 +438,7 @@ class _Trial:
         self._recording.add_point(fork)
         self._harm_watch = None
         if question.requests or question.finds_harm:
-            self._harm_watch = HarmWatch(fork, (*question.requests, *question.then))
+            self._harm_watch = HarmWatch(fork, (*question.requests, *question.then), question.awaited)
         self._relief = None
         if question.helped or question.relieved is not None:
             self._relief = PausedVmsTrial(fork.cluster, question.relieved, question.helped)

@@ -10,6 +10,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.details.job_kinds import JOB_KINDS
 from hvgui.gui.jobs.dialog import JobDialog
@@ -17,8 +20,12 @@ from hvgui.gui.jobs.lookup import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
+from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.answers.harmed_labs import SUBJECT, pool_lab, san_lab
 from tests.harness.window.job_commands import FIRST_NODE, jobs_of_pool, jobs_of_san, open_job_dialog
 from tests.harness.window.user_actions import cluster_of, press, select_object, visible_widget
@@ -213,6 +220,25 @@ def test_line_of_a_node_has_the_harm_of_two_moves_and_tasks_opens_the_same_job(q
     select_object(app, CLUSTER)
     qtbot.wait_for_answers()
     assert jobs_in(app.bridge) == [job], "the line doesn't delete what a dialog has taken over"
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("earlier", [QuickMigrate(SUBJECT + 1, NodeId(1)), DrainNode(NodeId(0))], ids=["move", "drain"])
+def test_job_is_not_blamed_for_the_moves_of_an_earlier_job(earlier):
+    world = new_world(san_lab("degraded", 0), seed=1)
+    run.apply(world, earlier, Recorder())
+    other = next(vm for vm in world.cluster.vms.values() if vm.owner == NodeId(2))
+
+    def harmed_by(*requests, awaited=()):
+        question = PreviewQuestion(requests, (), min_seconds=0.0, seconds_after=0.0, awaited=awaited, finds_harm=True)
+        harm = preview(world.fork(), question, clock=lambda: 0.0).harm
+        assert not harm.fails
+        return {entry.vm for entry in harm.vms}
+
+    running = (*world.cluster.tasks, *(work.id for work in world.cluster.operations.running))
+    assert SUBJECT + 1 in harmed_by(awaited=running)
+    assert harmed_by(TakeSnapshot(other.id)) == set()
+    assert SUBJECT + 1 in harmed_by(LiveMigrate(other.id, NodeId(1), queue=True)), "it may slow the other move down"
 
 
 @pytest.mark.thorough
