@@ -137,7 +137,8 @@ def with_remaining_risks(result: Brief, risks: Sequence[Remark]) -> Brief:
     if result.outcome:
         others.append(Remark(Rating.IN_PROGRESS, result.outcome))
     rating = result.rating if result.rating.is_trouble else Rating.WARNING
-    return extended(replace(result, rating=rating, outcome=f"That was only in the lab. {first.text}"), others)
+    outcome = f"{first.text} A success in the lab doesn't settle that."
+    return extended(replace(result, rating=rating, outcome=outcome), others)
 
 
 def clients_brief(

@@ -271,6 +271,9 @@ class StatusLine(QFrame):
         is_colored = not status.is_calm or status.tone in _TROUBLE
         set_tone(self, status.tone if is_colored else None)
         self._icon.show_tone(status.tone, status.icon)
+        # The headline of a job's result says what was achieved, and only the next sentence why it has its color.
+        needs_reason = status.job is not None and status.result_ns is not None and status.tone in _TROUBLE
+        self._sentence.leading_count = 2 if needs_reason else 1
         self._sentence.show_message(status.summary or status.words)
         self._aside.setText(status.aside)
         self._aside.setVisible(bool(status.aside))

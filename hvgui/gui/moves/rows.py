@@ -20,6 +20,7 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.labels.clients import connections_lost_text
+from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, TASK_STATES
 from hvgui.gui.model.labels.vms import node_name
@@ -152,7 +153,8 @@ def _as_ended(
     elif expected is not None:
         row = row._replace(status=tr("Moved, forecast {span}", span=format_seconds(expected.seconds)))
     blackout = format_seconds(course.blackout_seconds or 0.0)
-    return _with_figures(row, course, format_seconds(course.seconds), blackout, cluster)
+    duration = marked(format_seconds(course.seconds), is_move_assumed(cluster, task))
+    return _with_figures(row, course, duration, blackout, cluster)
 
 
 def _with_figures(row: MoveRow, course: MoveCourse, duration: str, blackout: str, cluster: Cluster) -> MoveRow:

@@ -361,13 +361,16 @@ class ElidedLabel(Label):
 
 
 class SentenceLabel(ElidedLabel):
-    """A line that leaves out the sentences for which it has no room. Only a first sentence is ever cut."""
+    """A line that leaves out the sentences for which it has no room. Only the leading ones are ever cut."""
+
+    leading_count = 1
+    """How many sentences are never left out."""
 
     def shorten(self, text: str, width: int) -> str:
         from hvgui.cluster.results.brief import sentences_of  # noqa: PLC0415  the first paint doesn't wait for it
 
         sentences = list(sentences_of(text))
-        while len(sentences) > 1 and super().shorten(text, width) != text:
+        while len(sentences) > self.leading_count and super().shorten(text, width) != text:
             sentences.pop()
             text = " ".join(sentences)
         return super().shorten(text, width)

@@ -29,3 +29,20 @@ def is_latency_assumed(cluster: Cluster) -> bool:
 def is_task_assumed(cluster: Cluster, task: Task | Operation) -> bool:
     """Return whether the sizes and times of a task rest on a stand-in. Those of a real task are measured."""
     return is_simulated() and isinstance(task, Task) and is_imported(cluster) and copies_stand_in(cluster, task)
+
+
+def has_assumed_link(cluster: Cluster, task: Task) -> bool:
+    """Return whether a migration runs over a link whose speed wasn't read."""
+    if task.network is None:
+        return False
+    links = [cluster.links.get((node, task.network)) for node in (task.source, task.target)]
+    return any(link is not None and rests_on_stand_in(cluster, link, Input.LINK_SPEED) for link in links)
+
+
+def is_move_assumed(cluster: Cluster, task: Task) -> bool:
+    """Return whether the times of a simulated migration rest on a stand-in for its VM's memory or its links' speed."""
+    if not is_simulated() or not is_imported(cluster):
+        return False
+    vm = cluster.vms.get(task.vm)
+    has_assumed_memory = vm is not None and rests_on_stand_in(cluster, vm, Input.VM_MEMORY)
+    return has_assumed_memory or has_assumed_link(cluster, task)

@@ -19,7 +19,7 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.blackout import harm_of_moves
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in, with_mark
+from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
@@ -29,7 +29,7 @@ from hvgui.gui.features.migration.migrate import sentences
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison, compare, judged_on, whole_seconds
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import with_remarks
-from hvgui.gui.features.migration.migrate.speed import has_assumed_link, speed_text
+from hvgui.gui.features.migration.migrate.speed import speed_text
 from hvgui.gui.jobs.figures import speed, time_left
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
@@ -37,6 +37,7 @@ from hvgui.gui.jobs.rated_answer import remaining_risks
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
+from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.measured import silence_text
@@ -266,13 +267,7 @@ def _copying(job: MigrateJob, part: JobPart) -> tuple[Figure, ...]:
 
 
 def _with_marks(job: MigrateJob, part: JobPart, brief: Brief) -> Brief:
-    """All figures of a simulated migration follow from the VM's memory and the speed of its links."""
-    if not is_imported(job.cluster) or part.task is None:
-        return brief
-    task = part.task
-    vm = job.cluster.vms.get(task.vm)
-    is_assumed = vm is not None and rests_on_stand_in(job.cluster, vm, Input.VM_MEMORY)
-    if not is_assumed and not has_assumed_link(job.cluster, task):
+    if part.task is None or not is_move_assumed(job.cluster, part.task):
         return brief
     return replace(brief, figures=tuple(replace(figure, value=marked(figure.value)) for figure in brief.figures))
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.tasks import MigrationResult, Task
+from hvgui.cluster.records.tasks import MigrationResult
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.metrics import MigrationProgress, SpeedLimit
 from hvgui.cluster.rules.knowledge.figures import (
@@ -15,6 +15,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.model.labels.figures import has_assumed_link
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_networks import added_networks
 
@@ -67,14 +68,6 @@ def speed_text(job: MigrateJob, scene: MigrationScene) -> str:
         return marked(speed)
     ended_task = scene.expected or task
     return " ".join(filter(None, (speed, tr(limit), shrinking_text(ended_task.result))))
-
-
-def has_assumed_link(cluster: Cluster, task: Task) -> bool:
-    """Return whether a migration runs over a link whose speed wasn't read."""
-    if task.network is None:
-        return False
-    links = [cluster.links.get((node, task.network)) for node in (task.source, task.target)]
-    return any(link is not None and rests_on_stand_in(cluster, link, Input.LINK_SPEED) for link in links)
 
 
 def _middle_of_forecast(scene: MigrationScene) -> MigrationProgress | None:

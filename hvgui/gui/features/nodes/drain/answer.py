@@ -26,6 +26,7 @@ from hvgui.cluster.results.brief import (
 from hvgui.cluster.results.harm_answer import reasons_of_job, remark_on_job, short_text
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.figures import vms_with_stand_in
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
@@ -35,6 +36,7 @@ from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.measured import compared_with_forecast, silence_text
 from hvgui.gui.moves.move import VmMove
@@ -218,9 +220,14 @@ def _after(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
     if worst is not None:
         sentence, *reasons = sentences_of(worst.message) or (tr("How it has ended isn't known."),)
         rating = phase_of_task(worst).rating
-        return Brief(sentence, rating, tuple(Remark(Rating.IN_PROGRESS, reason) for reason in reasons))
+        staying = _staying(moves, "{vms} didn't move.") if worst.state is TaskState.FAILED else []
+        remarks = tuple(Remark(Rating.IN_PROGRESS, reason) for reason in reasons)
+        return Brief(sentence, rating, remarks, outcome=staying[0].text if staying else "")
     seconds = in_seconds(max(work.ended_ns or 0 for work in operations) - min(work.asked_ns for work in operations))
-    brief = Brief(done, Rating.GOOD, figures=(whole_time(seconds),))
+    time = whole_time(seconds)
+    if is_imported(job.cluster) and any(move.task and is_move_assumed(job.cluster, move.task) for move in moves):
+        time = replace(time, value=marked(time.value))
+    brief = Brief(done, Rating.GOOD, figures=(time,))
     if job.measured_drain is not None:
         brief = replace(brief, outcome=compared_with_forecast(seconds, job.measured_drain.forecast, is_over=True))
     report = Detail("Report", tuple(line for work in operations for line in sentences_of(work.message)))

@@ -27,10 +27,11 @@ from hvgui.gui.features.migration.migrate.experiment.track_sentences import name
 from hvgui.gui.features.migration.migrate.figures import whole_seconds
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import blackout_figure, forecast_blackout_text
-from hvgui.gui.features.migration.migrate.speed import has_assumed_link, shrinking_text
+from hvgui.gui.features.migration.migrate.speed import shrinking_text
 from hvgui.gui.graphs.client_video import PlayedVideo
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.unknowns import with_unknowns
+from hvgui.gui.model.labels.figures import has_assumed_link
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.migration_experiment import ExperimentForecast, MigrationConditions, Notice
