@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import numpy as np
 import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskKind, TaskState
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.harm import NO_HARM, HarmKind, VmHarm
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import NANOSECONDS
@@ -19,7 +22,9 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.lookup import job_with_task
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
+from hvgui.gui.jobs.rated_answer import rated_answer
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal
+from hvgui.lab.forecasts.preview import Preview
 from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt, Timeline
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
@@ -108,6 +113,22 @@ def test_job_ends_as_its_task_does_even_without_a_dialog(lab, state, phase):
     assert job_with_task(lab.bridge, TASK) is job
     job.start_over()
     assert job.phase is JobPhase.DRAFTING
+
+
+@pytest.mark.parametrize(
+    ("seconds", "was_forecast", "rating"),
+    [(5.0, True, Rating.GOOD), (5.0, False, Rating.WARNING), (None, True, Rating.BAD)],
+    ids=["agreed", "beyond the forecast", "lasting"],
+)
+def test_success_is_only_green_after_passing_harm_that_was_forecast(lab, seconds, was_forecast, rating):
+    harm = NO_HARM.with_vms([VmHarm(TASK.vm, "VM", HarmKind.PAUSE, 0, seconds)])
+    job = lab.running_job()
+    job.unwatch()
+    job.sent_harm.begin(harm if was_forecast else NO_HARM)
+    job.sent_harm._on_answer(Preview(0, (), np.zeros(0), {}, harm=harm))
+    lab.end_task(TaskState.SUCCEEDED)
+    play(lab.bridge, lab.session, [Frame(10 * NANOSECONDS, Pace())])
+    assert rated_answer(job, Brief("Done", Rating.GOOD)).rating is rating
 
 
 def test_reading_that_later_frames_repeat_is_drawn_once(lab):
