@@ -11,12 +11,11 @@ from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, 
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
-from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
 from hvgui.real_cluster.steps.kinds.kind import StepTrial
 from hvgui.real_cluster.steps.kinds.row_limits import applied_checkpoint, deleted_checkpoints
-from hvgui.requests.checks.added_disk_warnings import is_replicated
+from hvgui.requests.checks.revert_warnings import warn_of_earlier_state
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.storage.disks import AddDisks
@@ -257,8 +256,4 @@ def warn_of_backup(_request: Request, _cluster: Cluster, vm: VirtualMachine) -> 
 def warn_of_revert(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     """Warn of the VMs whose past state also concerns other computers."""
     yield from warn_of_backup(request, cluster, vm)
-    if may_be_controller(vm):
-        what = "is a domain controller" if vm.guest.is_domain_controller else "is named like a domain controller"
-        yield f"{vm.name} {what}. Returning one to an earlier state can lose changes to the domain, such as passwords."
-    if is_replicated(vm):
-        yield f"{vm.name} is replicated. Its replica may have to be resynchronized afterward."
+    yield from warn_of_earlier_state(vm)

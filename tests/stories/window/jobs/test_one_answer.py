@@ -21,12 +21,14 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.requests.checks.revert_warnings import warn_of_earlier_state
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.answers.harmed_labs import SUBJECT, pool_lab, san_lab
+from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.window.job_commands import FIRST_NODE, jobs_of_pool, jobs_of_san, open_job_dialog
 from tests.harness.window.user_actions import cluster_of, press, select_object, visible_widget
 
@@ -256,3 +258,35 @@ def test_failed_node_outranks_a_finished_job(qtbot, furnished):
     qtbot.waitUntil(lambda: watcher.line.sentence.startswith("NODE3 is still down."))
     watcher.line.findChild(QAbstractButton, "close status").click()
     assert watcher.line.item_row.isVisible()
+
+
+@pytest.mark.thorough
+def test_lost_contact_outranks_a_finished_job_that_the_cluster_began(qtbot, follow):
+    followed = follow(san_lab("sound", 0))
+    line = followed.window.panes.page.status_line
+    name = followed.simulated.world.cluster.vms[SUBJECT].name
+    select_object(followed.app, next(vm_ref(vm.id) for vm in followed.cluster.vms.values() if vm.name == name))
+    assert followed.simulated.apply(LiveMigrate(SUBJECT, NodeId(1))).accepted
+    followed.read(2)
+    followed.read(60)
+    qtbot.waitUntil(lambda: line.status.job is not None and line.status.job.phase is JobPhase.DONE)
+
+    followed.simulated.lose_connection()
+    followed.read(60)
+
+    qtbot.waitUntil(lambda: line.status.job is None)
+    assert line.status.tone is Rating.WARNING
+
+
+@pytest.mark.thorough
+def test_rehearsed_revert_warns_of_a_domain_controller_as_the_real_step_does(qtbot, furnished, tmp_path):
+    app = furnished(barely_read_record(tmp_path))
+    vm = next(vm for vm in cluster_of(app).vms.values() if vm.name == "DC01")
+    app.bridge.submit(TakeSnapshot(vm.id))
+    app.bridge.skip_to(600 * NANOSECONDS)
+    qtbot.waitUntil(lambda: app.bridge.time_ns == 600 * NANOSECONDS)
+
+    dialog = open_job_dialog(qtbot, app, "vm.revert", vm_ref(vm.id))
+
+    (warning,) = warn_of_earlier_state(vm)
+    assert warning in [remark.text for remark in dialog.answer.brief.remarks]

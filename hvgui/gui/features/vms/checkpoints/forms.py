@@ -8,6 +8,7 @@ from hvgui.cluster.records.snapshots import deleted, shown
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.draft import Draft
@@ -15,6 +16,7 @@ from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice, text
+from hvgui.requests.checks.revert_warnings import warn_of_earlier_state
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import (
@@ -92,6 +94,12 @@ class ApplyForm(JobForm):
         if self._is_revert and checkpoint == vm.current_snapshot and not self.takes_first.value:
             return [RevertVm(vm.id)]
         return [ApplySnapshot(vm.id, checkpoint, self.takes_first.value)]
+
+    def completed(self, draft: Draft) -> Draft:
+        if not is_imported(self.cluster):
+            return draft
+        warnings = tuple(Remark(Rating.WARNING, sentence) for sentence in warn_of_earlier_state(self._vm))
+        return dataclasses.replace(draft, remarks=(*draft.remarks, *warnings))
 
     def renew_choices(self) -> None:
         self._vm = self.cluster.vms[self._vm.id]
