@@ -321,6 +321,7 @@ def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_part
         "Heartbeat settings": "cluster.settings#heartbeats",
         "Replace processors": "node.settings#processors",
         "Change clients": "vm.settings#clients",
+        "Balancing": "cluster.balance#automatic",
         "Compare releases": "cluster.compare#releases",
         "Optimize Cluster": "cluster.balance",
         "Install an unsigned driver": "node.settings#misconfiguration",

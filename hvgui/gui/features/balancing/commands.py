@@ -10,8 +10,8 @@ from hvgui.gui.model.objects import Kind, Ref
 
 _AUTOMATIC = CommandPage(
     "automatic",
-    "Loads and recommendations",
-    ("System Center", "Show recommendations", "Implement or dismiss recommendation"),
+    "Balancing",
+    ("Loads and recommendations", "System Center", "Show recommendations", "Implement or dismiss recommendation"),
 )
 _OPEN_PLAN = calls("features.balancing.balance.dialog:open_balance")
 
