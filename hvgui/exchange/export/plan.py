@@ -75,6 +75,11 @@ class ExportPlan(msgspec.Struct, frozen=True):
     """Bytes that are actually written. The rest are holes."""
 
     @property
+    def configuration_name(self) -> str:
+        """The name of the VM's configuration file, without its extension. As in Hyper-V, it's the VM's ID."""
+        return safe_file_name(self.vm.guid.upper())
+
+    @property
     def has_disk_data(self) -> bool:
         """Whether the disk files would be smaller as empty dynamic disks."""
         return any(planned.disk.file_bytes or planned.disk.kind is DiskKind.FIXED for planned in self.disks)

@@ -35,7 +35,6 @@ from hvgui.exchange.export.plan import (
     disk_id,
     disk_mark,
     export_folder,
-    safe_file_name,
     size_in_whole_sectors,
 )
 from hvgui.exchange.files import sparse_files
@@ -200,7 +199,7 @@ def _writer(
 def _write_machine(plan: ExportPlan, folder: Path) -> None:
     vm = plan.vm
     raw = configuration_xml(vm, plan.around)
-    _write_state(plan, folder, safe_file_name(vm.guid.upper()), raw, vm.saved_bytes, identity_of(vm))
+    _write_state(plan, folder, plan.configuration_name, raw, vm.saved_bytes, identity_of(vm))
 
 
 def _write_state(plan: ExportPlan, folder: Path, name: str, raw: bytes, memory_bytes: int, mark: str) -> None:

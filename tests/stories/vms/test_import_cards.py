@@ -101,6 +101,11 @@ def test_each_id_changes_when_it_really_does(qtbot, furnished):
     assert end_of_sid in drawn_text(user.cards)
     assert (user.pair.original.state, user.pair.copy.state) == ("Off", "Running")
     assert "Computer name: VM01" in user.screen
+    assert not user.dialog.original_screen.isVisible()
+
+    user.waits(120, StartVm(ORIGINAL.id))
+    assert user.pair.original.state == "Running"
+    assert "VM00, the original" in drawn_text(user.dialog.original_screen)
 
     user.waits(1, TurnOffVm(copy.id), StartVm(copy.id))
     assert (user.pair.copy.state, user.changes) == ("Starting", [IdChange.NEW] * 3)

@@ -13,6 +13,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.tour import needs, notes
 from hvgui.gui.shell.tour.needs import Need
 from hvgui.gui.shell.tour.steps import Chapter, Exhibit, Subject, TourStep, TourWindow
+from hvgui.requests.vms.snapshots import TakeSnapshot
 
 
 def _vm(name: str) -> Subject:
@@ -44,6 +45,10 @@ def _newest_volume(cluster: Cluster) -> Ref:
     if not cluster.volumes:
         return Ref(Kind.STORAGE)
     return Ref(Kind.VOLUME, max(cluster.volumes))
+
+
+def _named_snapshot(cluster: Cluster) -> TakeSnapshot:
+    return TakeSnapshot(needs.vm_named(cluster, "WEB01").id, "Before the update")
 
 
 def _running(name: str) -> tuple[Need, ...]:
@@ -207,7 +212,7 @@ _FILES = Chapter(
         TourStep(
             "Take a snapshot of WEB01",
             "A snapshot freezes a VM's files. Later changes go to a differencing disk.",
-            Exhibit(_WEB01, "vm.snapshot", needs=_running("WEB01"), view="checkpoints"),
+            Exhibit(_WEB01, "vm.snapshot", needs=_running("WEB01"), proposal=_named_snapshot, view="checkpoints"),
             sends_job=True,
             speed=2.0,
         ),

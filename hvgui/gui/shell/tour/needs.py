@@ -48,7 +48,8 @@ _NEW_LUN_BYTES = 300 * GIB
 _BUSY_SHARE = 0.9
 _SMALL_MEMORY_BYTES = 512 * MIB
 _SMALL_DISK_BYTES = 40 * GIB
-_INSTALLED_BYTES = 12 * GIB
+_INSTALLED_BYTES = 30 * GIB
+"""Enough for the name of the VM to fit into its part of the volume's bar."""
 _MEAN_DEMAND_BYTES = 2.7 * GIB
 _DEMAND_SWING_BYTES = 2.0 * GIB
 _WAVE_STEPS = 80

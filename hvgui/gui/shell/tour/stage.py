@@ -24,6 +24,7 @@ from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
+    from hvgui.requests.core.request import Request
 
 _MAX_DIALOG_SIZE = QSize(1900, 1200)
 """Beyond this, a form and its answer would be too far apart to be seen together."""
@@ -90,6 +91,8 @@ class TourStage:
             finish_assemblies()
         self._exhibit = exhibit
         self._dialog = next((dialog for dialog in self._open_dialogs() if dialog not in others), None)
+        if exhibit.proposal is not None:
+            self._fill_form(exhibit.proposal(self._context.cluster))
         if exhibit.view:
             self._select_view(exhibit.view)
         return why_not
@@ -119,6 +122,13 @@ class TourStage:
         dialog.try_other_conditions()
         if dialog.experiment_view is not None:
             dialog.experiment_view.set_value(LINK_SPEEDS, bytes_per_second)
+
+    def _fill_form(self, request: Request) -> None:
+        from hvgui.gui.jobs.dialog import JobDialog  # noqa: PLC0415  not before a job is shown
+
+        dialog = self.dialog
+        if isinstance(dialog, JobDialog):
+            dialog.fill_form(request)
 
     def _select_view(self, name: str) -> None:
         from hvgui.gui.jobs.graph import JobGraph  # noqa: PLC0415  not before a job is shown

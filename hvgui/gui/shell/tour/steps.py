@@ -39,6 +39,8 @@ class Exhibit:
     """Whether the exhibit's page needs the room of the tree on a small screen."""
     past_seconds: int | None = None
     """The time that passes before it's shown. None: a few minutes at the start of a chapter, and otherwise none."""
+    proposal: Callable[[Cluster], Request] | None = None
+    """What the form of its dialog is filled in with."""
     view: str = ""
     """The name of the graph that its dialog opens with. Empty: the first one."""
     span_seconds: float | None = None

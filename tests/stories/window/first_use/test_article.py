@@ -79,9 +79,10 @@ def _ports_of_file_server(tab: SwitchTab) -> list[str]:
     return [row.text(2) for row in tab.table.findItems("FS01", Qt.MatchFlag.MatchExactly, 1)]
 
 
-def _has_running_copy(user: Newcomer, _dialog: QWidget) -> bool:
+def _has_running_copy(user: Newcomer, dialog: ImportDialog) -> bool:
     original, copy = user.vm("TEST01"), user.vm("TEST02")
-    return original.is_running and copy.is_running and copy.guid != original.guid
+    shows_both = dialog.guest_screen.isVisible() and dialog.original_screen.isVisible()
+    return shows_both and original.is_running and copy.is_running and copy.guid != original.guid
 
 
 def _warns_of_shared_network(_user: Newcomer, panel: ValidationPanel) -> object:
@@ -109,7 +110,14 @@ def _take_turns(_user: Newcomer, panel: HostMemoryPanel) -> bool:
 
 
 def _took_snapshot(user: Newcomer, dialog: RequestDialog) -> bool:
-    return dialog.job.phase is JobPhase.DONE and len(user.vm("WEB01").snapshots) == 1
+    names = [snapshot.name for snapshot in user.vm("WEB01").snapshots]
+    frozen = [file.title for file in dialog.picture.steps[0].files if file.icon == "lock"]
+    return dialog.job.phase is JobPhase.DONE and (names, frozen) == (["Before the update"], ["WEB01.vhd"])
+
+
+def _discarded_changes(user: Newcomer, dialog: RequestDialog) -> bool:
+    lost = dialog.picture.steps[-1]
+    return user.vm("WEB01").state is VmState.SAVED and lost.points_back and lost.changes_bytes > GIB
 
 
 def _drawn_vms(user: Newcomer, tab: VolumeTab) -> dict[str, str]:
@@ -156,10 +164,14 @@ SIGHTS = {
         Sight(HostMemoryPanel, holds=_take_turns),
     ),
     5: (
-        Sight(ExportDialog, holds=lambda _, dialog: dialog.job.exported_folder.parent.name.startswith("hvgui-tour-")),
-        Sight(ImportDialog, ("a VM of its own",), holds=_has_running_copy),
+        Sight(
+            ExportDialog,
+            ("TEST01 as a set of files", "TEST01.vhd"),
+            lambda _, dialog: dialog.job.exported_folder.parent.name.startswith("hvgui-tour-"),
+        ),
+        Sight(ImportDialog, ("it runs beside TEST01",), holds=_has_running_copy),
         Sight(RequestDialog, ("A snapshot of WEB01 was taken",), _took_snapshot),
-        Sight(JobDialog, holds=lambda user, _: user.vm("WEB01").state is VmState.SAVED),
+        Sight(RequestDialog, ("was returned to",), _discarded_changes),
     ),
     6: (
         Sight(

@@ -52,6 +52,11 @@ class ChainStep:
     """The disks that stay if this step is lost, because they were added after the last checkpoint."""
     files: tuple[ChainStep | None, ...] = ()
     """The boxes below it, one row for each disk. None: it doesn't have that disk."""
+    file_role: str = ""
+    """What its files are for, after their size."""
+    file_icon: str = Kind.DISK.icon
+    points_back: bool = False
+    """Whether the VM has left this state for an earlier one."""
 
 
 def changed_bytes(disks: Iterable[VirtualDisk]) -> int:
@@ -105,6 +110,21 @@ def chain_of_taking(vm: VirtualMachine, name: str) -> list[ChainStep]:
     return [*steps_to(vm, vm.current_snapshot, max_count=1), new, later]
 
 
+def chain_after_taking(vm: VirtualMachine) -> list[ChainStep]:
+    """Return the picture of a checkpoint that was just taken, with what has become of the VM's files."""
+    *before, taken, current = present_chain(vm)
+    taken = replace(taken, note=tr("The state to return to"), file_role=tr("frozen"), file_icon="lock")
+    return [*before, taken, replace(current, file_role=tr("gets all changes"))]
+
+
+def chain_after_discarding(planned: Sequence[ChainStep]) -> list[ChainStep]:
+    """Return the picture of a finished return to a checkpoint. Only its plan still has what was discarded."""
+    *before, target, lost = planned
+    target = replace(target, note=tr("The VM is back here"), file_role=tr("unchanged"), file_icon="lock")
+    lost = replace(lost, title=tr("What came later"), note=tr("Discarded"), points_back=True)
+    return [*before, target, lost]
+
+
 def chain_of_applying(vm: VirtualMachine, snapshot: int, *, takes_first: bool) -> list[ChainStep]:
     """Return the picture of a return to a checkpoint."""
     *before, target = steps_to(vm, snapshot)
@@ -129,12 +149,12 @@ def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> li
     return [*steps, _current_state(vm, tr("Not changed"))]
 
 
-def with_files(cluster: Cluster, steps: Sequence[ChainStep]) -> list[ChainStep]:
+def with_files(cluster: Cluster, steps: Sequence[ChainStep], max_rows: int = _MAX_FILE_ROWS) -> list[ChainStep]:
     """Return the boxes with the chain of each disk's files below them."""
     slots = sorted({disk.slot for step in steps for disk in step.disks}, key=bus_order)
-    rows = [[slot] for slot in slots[:_MAX_FILE_ROWS]]
+    rows = [[slot] for slot in slots[:max_rows]]
     if rows:
-        rows[-1] += slots[_MAX_FILE_ROWS:]
+        rows[-1] += slots[max_rows:]
     return [replace(step, files=tuple(_file_box(cluster, step, row) for row in rows)) for step in steps]
 
 
@@ -153,6 +173,8 @@ def _file_box(cluster: Cluster, step: ChainStep, slots: Sequence[Slot]) -> Chain
     has_unread_writes = not size_bytes and is_imported(cluster)
     if has_unread_writes or any(is_file_size_assumed(cluster, disk) for disk in disks):
         size = tr("Size not read")
+    if step.file_role:
+        return ChainStep(title, tr("{size}, {role}", size=size, role=step.file_role), icon=step.file_icon)
     if step.tone is not Rating.BAD:
         return ChainStep(title, size, icon=Kind.DISK.icon)
     if all(disk in step.detached for disk in disks):
@@ -220,7 +242,7 @@ class ChainPicture(PaintedChart):
                 top = self._top_of_row(row)
                 rect = QRectF(left, top, width, self._top_of_row(row + 1) - top - _ROW_GAP)
                 has_parent = column > 0 and self.steps[column - 1].files[row] is not None
-                boxes.append(_PlacedBox(file, rect, has_parent))
+                boxes.append(_PlacedBox(file, rect, has_parent and not step.points_back))
             left += width + _GAP
         return boxes
 
@@ -241,10 +263,17 @@ class ChainPicture(PaintedChart):
                 area.adjust(_ICON_ROOM, 0, 0, 0)
             self._paint_texts(painter, step, area)
             if has_arrow:
-                tip = QPointF(rect.left() - 5, rect.center().y())
-                painter.setPen(QPen(inks.muted, 1.4, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap))
-                for tail in (QPointF(_GAP - 10, 0), QPointF(4, 4), QPointF(4, -4)):
-                    painter.drawLine(tip - tail, tip)
+                self._paint_arrow(painter, rect, points_back=step.points_back)
+
+    def _paint_arrow(self, painter: QPainter, rect: QRectF, *, points_back: bool) -> None:
+        """Paint the arrow in the gap at the left of a box."""
+        direction = -1 if points_back else 1
+        length = _GAP - 10
+        tip = QPointF(rect.left() - _GAP / 2 + direction * length / 2, rect.center().y())
+        color, width = (self.inks.accent, 2.4) if points_back else (self.inks.muted, 1.4)
+        painter.setPen(QPen(color, width, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap))
+        for tail in (QPointF(length, 0), QPointF(4, 4), QPointF(4, -4)):
+            painter.drawLine(tip - tail * direction, tip)
 
     def _paint_texts(self, painter: QPainter, step: ChainStep, area: QRectF) -> None:
         height = self.inks.line

@@ -64,6 +64,10 @@ class TakeForm(JobForm):
         requests = tuple(check.request for check in possible)
         return Draft(requests=requests, checks=possible, remarks=remarks, confirmation_text=self._name.value)
 
+    def fill_from(self, request: Request) -> None:
+        if isinstance(request, TakeSnapshot):
+            self._name.value = request.name
+
     def propose_another(self) -> None:
         self._name.value = ""
 

@@ -23,6 +23,8 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.checkpoints.chain_picture import (
     ChainStep,
+    chain_after_discarding,
+    chain_after_taking,
     chain_of_applying,
     chain_of_deleting,
     chain_of_taking,
@@ -127,9 +129,11 @@ class CheckpointJob(RequestJob):
             note = tr("How much {vm} writes wasn't read, so its snapshots may grow much faster.", vm=self.vm.name)
         elif len(self.vms) > _MAX_GRAPHED_VMS:
             note = tr("Only the first {count} VMs are counted.", count=_MAX_GRAPHED_VMS)
-        size = GraphView("checkpoints", title, Quantity.BYTES, self._space_curves, (self._space,), note=note)
+        has_memory = any(checkpoint.memory_bytes for checkpoint in self.vm.snapshots)
+        parts = tr("That's the saved memory, and the changes to the disks since then.") if has_memory else ""
+        size = GraphView("checkpoints", title, Quantity.BYTES, self._space_curves, (self._space,), note=note or parts)
         storage = [dataclasses.replace(view, note=view.note or note) for view in space_views(self, self._place)]
-        if note and not any(checkpoint.memory_bytes for checkpoint in self.vm.snapshots):
+        if note and not has_memory:
             # Without a write rate, its size stays flat. The space bar still shows how far the files can grow.
             return [*storage, size]
         return [size, *storage]
@@ -206,6 +210,13 @@ class TakeCheckpointJob(CheckpointJob):
     operation_requests = ("take-snapshot",)
     send_text = "&Take snapshot"
     again_text = "&Take another"
+
+    def chain(self) -> list[ChainStep]:
+        """Once it's taken, the files show what a checkpoint is. They get one row, because the graph needs the room."""
+        checkpoint = by_id(self.vm.snapshots).get(self.vm.current_snapshot)
+        if self.phase is not JobPhase.DONE or checkpoint is None or checkpoint.is_deleted:
+            return super().chain()
+        return with_files(self.cluster, chain_after_taking(self.vm), max_rows=1)
 
     def views(self) -> list[GraphView]:
         views = writing_views(self, [self._place], memory_to_keep(self.vm, self.cluster), _SAVING_TITLE)
@@ -334,7 +345,10 @@ class ApplyCheckpointJob(CheckpointJob):
         return writing_views(self, [self._place], saved_bytes, _SAVING_TITLE)
 
     def chain(self) -> list[ChainStep]:
-        """Only here do the boxes have their files below them, because some of those are discarded."""
+        """The boxes have their files below them, because some of those are discarded."""
+        discards = any(step.tone is Rating.BAD for step in self._planned_chain)
+        if self.phase is JobPhase.DONE and discards:
+            return with_files(self.cluster, chain_after_discarding(self._planned_chain))
         return with_files(self.cluster, super().chain())
 
     def space(self) -> tuple[StoragePlace | None, SpaceChange]:

@@ -4,17 +4,22 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.vms.import_export.export_files import ExportedFilesPanel
 from hvgui.gui.features.vms.import_export.export_form import ExportForm
 from hvgui.gui.features.vms.import_export.export_job import ExportJob
 from hvgui.gui.graphs.route_picture import Leg, RoutePicture, Station
+from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import push_button
+from hvgui.gui.widgets.controls import WrappedLabel, push_button, vbox
 from hvgui.requests.core.request import vm_name
 
 _FORM_WIDTH = 400
@@ -47,8 +52,12 @@ class ExportDialog(RequestDialog):
     fits_contents = True
 
     def __init__(self, job: ExportJob, form: ExportForm) -> None:
-        self.route = RoutePicture(tr("The way of the files"))
-        super().__init__(job, form, self.route, self._draw_route, _FORM_WIDTH)
+        picture = QWidget()
+        self.route = RoutePicture(tr("The way of the files"), picture)
+        self.files = ExportedFilesPanel(picture)
+        self._size_note = WrappedLabel(parent=picture, tone=Ink.MUTED, name="export size note")
+        picture.setLayout(vbox(self.route, self.files, self._size_note, margins=0, spacing=8))
+        super().__init__(job, form, picture, self._draw_export, _FORM_WIDTH)
         self._export = job
         self.import_button = push_button(tr("&Import with new ID..."), "import export", self._import)
         self.buttons.add_own(self.import_button)
@@ -61,6 +70,23 @@ class ExportDialog(RequestDialog):
         self.context.window.import_vm(str(self._export.exported_folder), None)
         self.close()
 
+    def _draw_export(self) -> None:
+        job = self._export
+        self._draw_route()
+        # Hyper-V names the files of a real export itself.
+        has_own_files = job.phase is JobPhase.DONE and job.backend.is_simulated
+        self.files.show_exports(job.plan.plans if has_own_files else ())
+        note = "The files take only {size} on this computer, because a lab's disks hold no real data."
+        self._size_note.setText(tr(note, size=job.written_text(job.plan.needed_bytes)))
+        # Until the job is sent, the form explains that.
+        self._size_note.setVisible(has_own_files and self._has_sparse_files)
+
+    @property
+    def _has_sparse_files(self) -> bool:
+        """Whether the exported files take less space than their size."""
+        draft = self._export.plan
+        return draft.real_bytes is None and draft.needed_bytes < sum(plan.shown_bytes for plan in draft.plans)
+
     def _draw_route(self) -> None:
         job = self._export
         plans = job.plan.plans
@@ -70,10 +96,10 @@ class ExportDialog(RequestDialog):
         if plans:
             content = job.content_text(plans)
             written = job.written_text(job.plan.needed_bytes)
-            if job.plan.real_bytes is None:
-                has_empty_disks = job.plan.has_holes and any(plan.disks for plan in plans)
-                template = "{size} (empty)" if has_empty_disks else "About {size} on disk"
-                written = tr(template, size=written)
+            if self._has_sparse_files:
+                written = content
+            elif job.plan.real_bytes is None:
+                written = tr("About {size} on disk", size=written)
         progress = ""
         if file_count := sum(len(plan.disks) for plan in plans):
             progress = counted(file_count, "{count} disk file", "{count} disk files")

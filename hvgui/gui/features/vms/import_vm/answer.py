@@ -257,10 +257,13 @@ def _new_identity(job: ImportJob) -> str:
     """Say what the cards show, if a single copy shares none of their IDs with its original."""
     if len(job.new_vms) != 1:
         return ""
-    changes = [row.change for row in ShownCopy(job, None).pair().rows]
+    shown = ShownCopy(job, None)
+    changes = [row.change for row in shown.pair().rows]
     has_new_unique_id = changes[:1] == [IdChange.NEW]
     if not has_new_unique_id or set(changes) - {IdChange.NEW, IdChange.KEPT}:
         return ""
+    if original := shown.find_original_running_beside():
+        return tr("With its new IDs, it runs beside {vm}.", vm=original.name)
     return tr("With its new IDs, it's a VM of its own.")
 
 

@@ -15,7 +15,7 @@ from hvgui.gui.features.vms.import_vm.form import ImportForm
 from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab
 from hvgui.gui.features.vms.import_vm.identities import CardPair, ShownCopy
 from hvgui.gui.features.vms.import_vm.job import ImportDraft, ImportJob, PlaceFix
-from hvgui.gui.features.vms.import_vm.screen import GuestScreen, screen_view
+from hvgui.gui.features.vms.import_vm.screen import GuestScreen, ScreenView, original_screen_view, screen_view
 from hvgui.gui.features.vms.import_vm.steps import started_share, steps_of
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_row import show_button_state
@@ -50,8 +50,10 @@ class ImportPage(Page):
         self.steps = StepList(self)
         for widget in (self.form, self._subject, self._destination, self.steps):
             self.column.addWidget(widget)
-        self.guest_screen = GuestScreen(self)
+        self.guest_screen = GuestScreen("guest screen", tr("Screen of the new VM"), self)
+        self.original_screen = GuestScreen("original screen", tr("Screen of the original"), self)
         self.column.addWidget(self.guest_screen)
+        self.column.addWidget(self.original_screen)
         self.column.addStretch(1)
 
     def show_phase(self, phase: JobPhase) -> None:
@@ -65,6 +67,7 @@ class ImportPage(Page):
             self.form.stop_work()
         else:
             self.guest_screen.show_view(None)
+            self.original_screen.show_view(None)
 
     def show_progress(self, job: ImportJob, shown: ShownCopy, pair: CardPair) -> None:
         """Show a job that was sent. Nothing reads the screen of a real VM."""
@@ -72,7 +75,13 @@ class ImportPage(Page):
         self._destination.setText(destination_text(job))
         self.steps.show_steps(steps_of(job))
         if job.backend.is_simulated:
-            self.guest_screen.show_view(screen_view(shown, pair.copy, started_share(job)))
+            self._show_screens(screen_view(shown, pair.copy, started_share(job)), original_screen_view(shown))
+
+    def _show_screens(self, copy: ScreenView | None, original: ScreenView | None) -> None:
+        if copy is not None and original is not None:
+            copy = copy._replace(role=tr("the copy"))
+        self.guest_screen.show_view(copy)
+        self.original_screen.show_view(original)
 
     def first_field(self) -> QWidget | None:
         if self.form.isHidden():
@@ -100,6 +109,7 @@ class ImportDialog(JobDialog[ImportJob]):
         self.form = page.form
         self.steps = page.steps
         self.guest_screen = page.guest_screen
+        self.original_screen = page.original_screen
         self.graphs = graphs
         self.cancel_selected = push_button("", "cancel chosen", self._cancel_selected)
         self.show_vm = push_button(tr("Show in tree"), "show new vm", self._show_vm)

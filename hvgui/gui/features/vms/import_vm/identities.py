@@ -167,6 +167,22 @@ class ShownCopy:
             vm = self._cluster.vms.get(origin.vm)
         return vm if vm is not None and vm.guid.lower() == self._old_guid else None
 
+    def find_original_running_beside(self) -> VirtualMachine | None:
+        """Return the VM that was copied or exported, if both it and its copy are running."""
+        if self.vm is None or not self.vm.is_running:
+            return None
+        original = self._find_by_old_guid()
+        if original is None or original.id == self.vm.id or not original.is_running:
+            return None
+        return original
+
+    def _find_by_old_guid(self) -> VirtualMachine | None:
+        """The VM of an export may still be in the cluster."""
+        if not self._is_from_export:
+            return self.original
+        old_guid = self._old_guid
+        return next((vm for vm in self._cluster.vms.values() if vm.guid.lower() == old_guid), None)
+
     @property
     def _source(self) -> VirtualMachine | None:
         """The original as it was copied. A task only keeps its name and its ID."""
@@ -321,8 +337,7 @@ class ShownCopy:
         return IdRow(tr("MAC address"), ", ".join(old), new_text, change, moment)
 
     def _has_original_given_up(self, macs: Iterable[str]) -> bool:
-        old_guid = self._old_guid
-        original = next((vm for vm in self._cluster.vms.values() if vm.guid.lower() == old_guid), None)
+        original = self._find_by_old_guid()
         return original is not None and set(_macs_of(original)).isdisjoint(macs)
 
     def _guest_row(self, copy: VirtualMachine) -> IdRow | None:

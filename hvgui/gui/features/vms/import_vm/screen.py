@@ -1,4 +1,4 @@
-"""The screen of the new VM, which shows its state: off, being generalized, running."""
+"""The screen of the new VM, which shows its state: off, being generalized, running. Its original can join it."""
 
 from __future__ import annotations
 
@@ -16,6 +16,7 @@ from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.translate import tr
 
 _LINES = 11
+_LINES_IN_PAIR = 9
 _RADIUS = 8
 _SIGN_PIXELS = 44
 _FULL_CIRCLE = 360 * 16
@@ -36,6 +37,8 @@ class ScreenView(NamedTuple):
     headline: str
     detail: str = ""
     started_share: float = 0.0
+    role: str = ""
+    """Which of two VMs it is. Empty if it's shown alone."""
 
 
 def screen_view(shown: ShownCopy, card: IdCard, started_share: float) -> ScreenView | None:
@@ -53,13 +56,22 @@ def screen_view(shown: ShownCopy, card: IdCard, started_share: float) -> ScreenV
     return ScreenView(vm.name, vm.state, card.state)
 
 
+def original_screen_view(shown: ShownCopy) -> ScreenView | None:
+    """Return the screen of the original, if that runs at the same time as its copy."""
+    original = shown.find_original_running_beside()
+    if original is None or shown.has_real_guest:
+        return None
+    detail = tr("Computer name: {name}", name=computer_name_of(original))
+    return ScreenView(original.name, original.state, tr("Running"), detail, role=tr("the original"))
+
+
 class GuestScreen(PaintedChart):
     """Paints a `ScreenView` below its title."""
 
     takes_input = False
 
-    def __init__(self, parent: QWidget) -> None:
-        super().__init__("guest screen", tr("Screen of the new VM"), parent)
+    def __init__(self, name: str, title: str, parent: QWidget) -> None:
+        super().__init__(name, title, parent)
         self.view: ScreenView | None = None
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.hide()
@@ -69,13 +81,15 @@ class GuestScreen(PaintedChart):
         if view != self.view:
             self.view = view
             self.setVisible(view is not None)
+            self.updateGeometry()
             self.show_change()
 
     def summary(self) -> str:
         return "" if self.view is None else f"{self.view.headline}. {self.view.detail}".strip()
 
     def sizeHint(self) -> QSize:
-        return QSize(200, _LINES * self.inks.line)
+        lines = _LINES_IN_PAIR if self.view is not None and self.view.role else _LINES
+        return QSize(200, lines * self.inks.line)
 
     def paint(self, painter: QPainter, _visible: QRegion) -> None:
         view = self.view
@@ -83,6 +97,8 @@ class GuestScreen(PaintedChart):
             return
         inks = self.inks
         title = tr("Screen of {vm}", vm=view.vm_name)
+        if view.role:
+            title = tr("{vm}, {role}", vm=view.vm_name, role=view.role)
         write(painter, QRectF(0, 0, self.width(), inks.line), title, inks.bold, inks.text, LEFT)
         glass = QRectF(self.rect()).adjusted(0, inks.line + _RADIUS, 0, 0)
         self._paint_glass(painter, glass, view.state)
