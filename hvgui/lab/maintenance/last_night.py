@@ -1,7 +1,8 @@
 """Rehearses the last patch night of a real cluster, and sets the result against what really happened.
 
 The rehearsal is a forecast, not a fit. It gets what an administrator would have entered beforehand: the nodes, their
-order, the start, and whether VMs move back. Everything that was learned from that night is taken out of the copy first.
+order, the start, and whether VMs move back. What was learned from that night is taken out of the copy first. Where
+the calibration of live migrations can't be taken out, the answer says so.
 """
 
 from __future__ import annotations
@@ -82,11 +83,11 @@ def compare_last_night(world: World, pause: Pause = lambda: None) -> NightCompar
     details = (Detail(RESTS_ON, tuple(_basis(before.cluster, night))), Detail("Resyncs", tuple(_resyncs(night))))
     brief = Brief(
         _comparison_sentence(night, real_seconds, predicted_seconds),
-        _rating(night, nodes, real_seconds, predicted_seconds),
+        _rating(cluster, night, nodes, real_seconds, predicted_seconds),
         tuple(_remarks(cluster, night, nodes, refusal)),
         tuple(detail for detail in details if detail.lines),
     )
-    given = "" if refusal else _given_inputs_text(night)
+    given = "" if refusal else f"{_given_inputs_text(cluster, night)} {_fixed_times_text(before.cluster)}"
     return NightComparison(brief, night.began, given, nodes, real_seconds, predicted_seconds, night.is_complete)
 
 
@@ -161,7 +162,11 @@ def _comparison_sentence(night: PastNight, real_seconds: float, predicted_second
 
 
 def _rating(
-    night: PastNight, nodes: Sequence[ComparedNode], real_seconds: float, predicted_seconds: float | None
+    cluster: Cluster,
+    night: PastNight,
+    nodes: Sequence[ComparedNode],
+    real_seconds: float,
+    predicted_seconds: float | None,
 ) -> Rating:
     if predicted_seconds is None:
         return Rating.UNKNOWN
@@ -169,16 +174,40 @@ def _rating(
         return Rating.WARNING
     # A total that is only right because the errors of its steps cancel out proves nothing.
     is_luck = any(abs(sub(*_known_sums(nodes, (step,)))) > _CLOSE_SHARE * real_seconds for step in NightStep)
-    return Rating.GOOD if night.is_complete and not is_luck else Rating.UNKNOWN
+    # Neither does one that was fitted to much of what it's compared with.
+    moving_seconds, _ = _known_sums(nodes, (NightStep.DRAIN, NightStep.MOVE_BACK))
+    is_fitted = _knows_its_migrations(cluster, night) and moving_seconds > _CLOSE_SHARE * real_seconds
+    return Rating.GOOD if night.is_complete and not is_luck and not is_fitted else Rating.UNKNOWN
 
 
-def _given_inputs_text(night: PastNight) -> str:
+def _knows_its_migrations(cluster: Cluster, night: PastNight) -> bool:
+    """Return whether the rehearsal keeps a calibration that may include the night's own migrations.
+
+    A calibration can also scale how fast guests change their memory, and no earlier value of that is stored.
+    """
+    past = cluster.past_migrations
+    return bool(past.calibrated_count) and (night.timings_before is None or past.write_factor != 1.0)
+
+
+def _given_inputs_text(cluster: Cluster, night: PastNight) -> str:
     given = ["the nodes", "their order", f"the start at {night.start:%H:%M}"]
     if night.at_once > 1:
         given.append(f"{night.at_once} nodes at once")
     if any(turn.seconds_of(NightStep.DRAIN) for turn in night.turns):
         given.append("that VMs moved back" if night.moved_back else "that VMs didn't move back")
-    return f"hvgui was given {list_names(given, len(given))}, but not how long anything took."
+    listed = list_names(given, len(given))
+    if _knows_its_migrations(cluster, night):
+        return f"hvgui was given {listed}. Its live migrations may be calibrated on those of that night too."
+    return f"hvgui was given {listed}, but not how long anything took."
+
+
+def _fixed_times_text(before: Cluster) -> str:
+    """Name the two times that go into the rehearsal and come out unchanged. They are often most of the night."""
+    times = []
+    for step, time in zip(("install", "restart"), usual_times(before), strict=True):
+        source = f"as on {time.night}" if time.night else "an estimate"
+        times.append(f"{format_seconds(time.seconds)} to {step} ({source})")
+    return f"Two times aren't simulated: each node gets {list_names(times)}."
 
 
 def _difference_remarks(night: PastNight, nodes: Sequence[ComparedNode]) -> Iterator[str]:
@@ -222,7 +251,7 @@ def _basis(before: Cluster, night: PastNight) -> Iterator[str]:
     yield f"The night began on {format_date(night.start.date())} at {night.start:%H:%M} (UTC{night.began[-6:]})."
     for step, time in (("install", install_time(oldest_release(before), earlier)), ("restart", restart_time(earlier))):
         yield f"hvgui expected every node to {step} in {format_seconds(time.seconds)}, {time.source}."
-    if night.timings_before is None:
+    if night.timings_before is None or _knows_its_migrations(before, night):
         yield "The speed of live migrations is that of the lab, which may be calibrated on that night too."
     elif night.migrations_before:
         yield f"The speed of live migrations was calibrated on the {night.migrations_before:,} before that night."

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cli import main
@@ -17,6 +18,7 @@ from hvgui.exchange.reports.chart_marks import ChartCaption, text_width
 from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.lab.maintenance.basis import sources_of_plan
 from hvgui.lab.maintenance.choices import filled_in
+from hvgui.lab.maintenance.last_night import compare_last_night
 from hvgui.lab.maintenance.night import typical_night, world_at_start
 from tests.harness.inventories.logged_nights import DAY, Logs
 
@@ -36,6 +38,24 @@ def test_forecast_knows_nothing_of_the_night_itself_but_learns_from_the_one_befo
     assert slow.brief.remarks[0].text.startswith("Installing took 2 h longer than forecast.")
     taught = Lab.load(saved(Logs().night(-30 * DAY, 48).night(install=50), tmp_path)).compare_last_night()
     assert (taught.brief.rating, taught.nodes[0].seconds_of(NightStep.INSTALL)) == (Rating.GOOD, (3000, 2880))
+    assert "10 min to install (an estimate)" in slow.given
+    assert "48 min to install (as on 22 October)" in taught.given
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("write_factor", "rating"), [(1.0, Rating.GOOD), (3.0, Rating.UNKNOWN)])
+def test_forecast_that_was_fitted_to_much_of_its_night_is_not_green(
+    tmp_path: Path, write_factor: float, rating: Rating
+) -> None:
+    logs = Logs()
+    for start in (-30 * DAY, 0):
+        for node in (1, 2, 3):
+            logs.turn(node, start + (node - 1) * 22, install=10)
+    world = Lab.load(saved(logs, tmp_path)).world
+    world.cluster.put(replace(world.cluster.past_migrations, write_factor=write_factor))
+    comparison = compare_last_night(world)
+    assert comparison.brief.rating is rating
+    assert ("not how long anything took" in comparison.given) is (rating is Rating.GOOD)
 
 
 def test_part_of_a_night_is_compared_with_the_same_part_and_is_never_green(tmp_path: Path) -> None:
