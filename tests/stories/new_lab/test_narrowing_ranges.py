@@ -9,12 +9,15 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.storage import DiskKind, FileSystem
 from hvgui.cluster.records.tasks import Guess
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import SanId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.transcript_choice import TranscriptChoice
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
+from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
@@ -29,6 +32,7 @@ from tests.harness.request_cases.disk_cases import Grove
 from tests.harness.window.live_dialogs import assert_in_view, chart_of, right_click
 from tests.harness.window.user_actions import (
     cluster_of,
+    label_text,
     press,
     run_command,
     select_object,
@@ -217,6 +221,19 @@ def test_no_blackout_is_promised_to_the_millisecond(qtbot, real):
     texts += [page.answer.text, *(side.figures.text() for side in page.sides)]
     assert [text for text in texts if re.search(r"\d ms|\d\.\d s", text)] == []
     assert " to " in page.sides[1].figures.text().partition(",")[0]
+    assert ["(assumed) sent" in side.figures.text() for side in page.sides] == [True, False]
+
+
+@pytest.mark.thorough
+def test_comparison_of_storage_is_rough_too_and_names_its_estimate(qtbot, furnished, tmp_path):
+    real = furnished(on_release(Grove(tmp_path).cluster.record(), PROFILES["2008 R2 SP1"]))
+    select_object(real, erp(real))
+    run_command(real, "cluster.compare#csv")
+    qtbot.waitUntil(lambda: any(page.isVisible() for page in real.window.findChildren(StorageComparison)))
+    storage = visible_widget(real, StorageComparison)
+    qtbot.waitUntil(lambda: bool(storage.answer.brief.figures))
+    assert not re.search(r"\d ms|\d\.\d s", storage.answer.brief.figures_text + storage.quick.text())
+    assert "a LUN takes 1.5 s" in label_text(storage, "handover basis")
 
 
 @pytest.mark.thorough

@@ -14,7 +14,7 @@ from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.features.migration.comparison_side import ComparisonSide, ShownMigration
+from hvgui.gui.features.migration.comparison_side import ComparisonSide, ShownMigration, can_be_compared
 from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.labels.vms import node_name
@@ -45,7 +45,7 @@ class MigrationComparison(AnswerPage):
         self._bridge = bridge
         self._vm = vm
         self._target = target if ended is None else ended.target
-        self._ended = ended
+        self._ended = ended if ended is not None and can_be_compared(ended) else None
         """The finished migration to compare with one of the other kind, starting from the same source node."""
         self.sides = tuple(ComparisonSide(bridge, vm, kind, self) for kind in KINDS)
         share_time_axis(*(chart for side in self.sides for chart in (side.memory, side.stream)))

@@ -21,12 +21,14 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.features.migration.migrate.sentences import rating_of
+from hvgui.gui.features.migration.migrate.speed import has_assumed_link
 from hvgui.gui.graphs.axes import AxisScale, Clock, Quantity, scale_for
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
@@ -66,19 +68,33 @@ class ShownMigration:
     buffer: Line = EMPTY_LINE
     stalls: tuple[StallSpan, ...] = ()
     is_rough: bool = False
-    """Whether the migration is a forecast for a real cluster, which isn't known to the millisecond."""
+    """Whether the migration is simulated for a real cluster, which isn't known to the millisecond."""
     time_range: TimeRange | None = None
     is_assumed: bool = False
-    """Whether the migration is a forecast for a VM whose memory is made up."""
+    """Whether the migration is simulated for a VM whose memory is made up."""
     harm: Harm = NO_HARM
     """The harm that the forecast predicts."""
     recorded: Task | None = None
+    has_guessed_writes: bool = False
+    """Whether the later passes of a live migration copy what the guest is only assumed to change."""
+    has_guessed_link: bool = False
+    """Whether it ran in the lab over a link whose speed is made up. A forecast has a range for that."""
+    is_observed: bool = False
+    """Whether it took place on a real cluster, where nothing watches the clients."""
+
+    @property
+    def sent_text(self) -> str:
+        """How much is copied. A real migration that fell between two polls has no such figure."""
+        sent_bytes = self.series.result.sent_bytes if self.series.result else 0
+        if self.is_observed and not sent_bytes:
+            return ""
+        return marked(format_bytes(sent_bytes), self.has_guessed_writes)
 
     @property
     def blackout_text(self) -> str:
         """How long the VM is paused."""
         text = blackout_text(self.series.blackout_seconds, self.time_range, is_real=self.is_rough)
-        return marked(text, self.is_assumed and self.time_range is None)
+        return marked(text, self.has_guessed_link or (self.is_assumed and self.time_range is None))
 
     @property
     def blackout_ends_seconds(self) -> tuple[float, float]:
@@ -94,12 +110,17 @@ class ShownMigration:
         if self.series.kind is TaskKind.QUICK_MIGRATION and self.is_rough:
             return self.blackout_text.removeprefix("about ")  # It's rounded up, and mustn't outlast the migration.
         seconds = self.series.result.duration_seconds if self.series.result else 0.0
-        return marked(format_seconds(seconds), self.is_assumed)
+        return marked(format_seconds(seconds), self.is_assumed or self.has_guessed_link)
 
     @property
     def end_seconds(self) -> float:
         """When the migration and the last stall are over."""
         return max(self.series.end_seconds, *(stall.end_seconds for stall in self.stalls), 0.0)
+
+
+def can_be_compared(task: Task) -> bool:
+    """Return whether a migration has figures. A real one only has them if the event log has reported its blackout."""
+    return task.state is TaskState.SUCCEEDED and task.result is not None
 
 
 def forecast_stream(series: MigrationSeries, buffer_seconds: float) -> tuple[Line, tuple[StallSpan, ...]]:
@@ -191,20 +212,21 @@ class MigrationFigures(QWidget):
         if migration is not None and result is not None:
             times = (migration.blackout_text.removeprefix("about "), migration.duration_text)
             lost = f"{result.connections_lost:,}"
-            if migration.harm.may_hide_losses:
+            if migration.harm.may_hide_losses or migration.is_observed:
                 lost = tr("Unknown")
             elif not is_counted:
                 lost = tr("All") if result.connections_lost else tr("None")
-            texts = (*times, format_bytes(result.sent_bytes), lost)
+            texts = (*times, migration.sent_text or "–", lost)
             if migration.is_assumed:
-                texts = (*map(with_short_marks, times), "–", "–")
+                texts = (*times, "–", "–")
         for label, text in zip(self._values, texts, strict=True):
-            label.setText(text)
+            label.setText(with_short_marks(text))
         has_losses = (
             migration is not None and not migration.is_assumed and result is not None and result.connections_lost
         )
         set_tone(self._values[-1], Rating.WARNING if has_losses else None)
         self.setAccessibleName(summary)
+        self.setToolTip(capitalized(summary))
 
 
 class ComparisonSide(QFrame):
@@ -251,9 +273,7 @@ class ComparisonSide(QFrame):
         """List the forecast and every finished migration of the VM, and keep the selection."""
         ended = history_of(self._bridge).migrations.ended_of(self._vm)
         choices = [(tr("{kind}, forecast", kind=tr(TASK_KINDS[self.kind])), -1)]
-        choices += [
-            (self._recorded_text(task), int(task.id)) for task in reversed(ended) if task.state is TaskState.SUCCEEDED
-        ]
+        choices += [(self._recorded_text(task), int(task.id)) for task in reversed(ended) if can_be_compared(task)]
         chosen = self.source.currentData()
         with QSignalBlocker(self.source):
             self.source.clear()
@@ -288,10 +308,7 @@ class ComparisonSide(QFrame):
             return None
         series = series.shifted(-series.start_seconds)
         vm = self._bridge.cluster.vms.get(self._vm)
-        is_rough = is_imported(self._bridge.cluster)
-        shown = ShownMigration(series, is_rough=is_rough, time_range=self.forecast.time_range, harm=self.forecast.harm)
-        if vm is not None and rests_on_stand_in(self._bridge.cluster, vm, Input.VM_MEMORY):
-            shown = dataclasses.replace(shown, is_assumed=True)
+        shown = self._mark_guesses(ShownMigration(series, time_range=self.forecast.time_range, harm=self.forecast.harm))
         if vm is None or vm.clients.video is None:
             return shown
         buffer, stalls = forecast_stream(series, vm.clients.video.buffer_seconds)
@@ -308,7 +325,25 @@ class ComparisonSide(QFrame):
         series = series_of_ended(task, recording, marks, self._bridge.cluster.profile.timings)
         length = (series.end_seconds - series.start_seconds) * ROOM_BEHIND + series.stall_seconds
         stream = recorded_stream(track, series, length) if track is not None else (EMPTY_LINE, ())
-        return ShownMigration(series.shifted(-series.start_seconds), *stream, recorded=task)
+        shown = ShownMigration(series.shifted(-series.start_seconds), *stream, recorded=task)
+        if self._bridge.following is not None:
+            return dataclasses.replace(shown, is_observed=True)
+        return self._mark_guesses(shown)
+
+    def _mark_guesses(self, simulated: ShownMigration) -> ShownMigration:
+        """A migration that has run in the lab rests on the same guesses as a forecast."""
+        cluster = self._bridge.cluster
+        vm = cluster.vms.get(self._vm)
+        if vm is None or not is_imported(cluster):
+            return simulated
+        is_live = simulated.series.kind is TaskKind.LIVE_MIGRATION
+        return dataclasses.replace(
+            simulated,
+            is_rough=True,
+            is_assumed=rests_on_stand_in(cluster, vm, Input.VM_MEMORY),
+            has_guessed_writes=is_live and source_of(cluster, Input.MEMORY_WRITES, vm).is_guess,
+            has_guessed_link=simulated.recorded is not None and has_assumed_link(cluster, simulated.recorded),
+        )
 
     def draw(self, migration: ShownMigration | None, both: Sequence[ShownMigration]) -> None:
         """Draw a migration on scales that hold those of both sides."""
@@ -349,6 +384,10 @@ def _brief(migration: ShownMigration, *, has_video: bool, is_counted: bool, know
     result = migration.series.result
     if result is None:
         return Brief(tr("The migration didn't finish."), Rating.BAD)
+    if migration.is_observed:
+        return Brief(tr("Measured on the cluster"), Rating.IN_PROGRESS, outcome=tr("hvgui can't see its clients."))
+    if migration.recorded is not None and migration.is_assumed:
+        return Brief(tr("The effect on clients isn't known"), Rating.UNKNOWN, outcome=tr("The memory wasn't read."))
     answer = clients_brief(migration.harm, is_real=migration.is_rough, knows_clients=knows_clients)
     if migration.recorded is not None:
         rating = rating_of(migration.recorded)
@@ -367,7 +406,7 @@ def _brief(migration: ShownMigration, *, has_video: bool, is_counted: bool, know
 
 def _clients_text(migration: ShownMigration, result: MigrationResult, *, has_video: bool, is_counted: bool) -> str:
     """Name what clients lose, and what they keep if that is certain."""
-    is_certain = not migration.harm.may_hide_losses
+    is_certain = not migration.harm.may_hide_losses and not migration.is_observed
     parts = []
     if result.streams_stalled:
         parts.append(tr("the video stalls for {length}", length=format_seconds(result.stall_seconds)))
@@ -394,6 +433,6 @@ def migration_values_text(migration: ShownMigration, *, has_video: bool = True, 
     )
     if migration.is_assumed:
         return ", ".join(parts)
-    sent = tr("{size} sent", size=format_bytes(result.sent_bytes))
+    sent = tr("{size} sent", size=migration.sent_text) if migration.sent_text else ""
     clients = _clients_text(migration, result, has_video=has_video, is_counted=is_counted)
     return ", ".join(filter(None, (*parts, sent, clients)))

@@ -7,12 +7,17 @@ from functools import partial
 
 from PySide6.QtWidgets import QComboBox, QWidget
 
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
@@ -60,6 +65,13 @@ class StorageComparison(AnswerPage):
         """The forecasts that have arrived, in the order of `_WAYS`."""
         self.bars = BarChart("live blackouts", tr("Blackout of a live migration"), _BARS, self)
         self.quick = WrappedLabel(parent=self, tone=Ink.MUTED, name="quick blackouts")
+        self._is_real = is_imported(cluster)
+        self._is_assumed = rests_on_stand_in(cluster, cluster.vms[vm], Input.VM_MEMORY)
+        basis = tr(
+            "The lab assumes that handing over a LUN takes {time}. That's an estimate, not a measurement.",
+            time=format_seconds(cluster.profile.timings.lun_move_seconds),
+        )
+        self.add_rows((WrappedLabel(basis, self, tone=Ink.MUTED, name="handover basis"),))
         self._owner = cluster.nodes[cluster.vms[vm].owner].name
         self._node_names = others
         self.with_csv = ReachPicture(self)
@@ -112,7 +124,7 @@ class StorageComparison(AnswerPage):
             return
         downtimes = [answer.blackout_seconds.middle if answer.blackout_seconds else 0.0 for answer in self.forecasts]
         self._show_live_bars(downtimes[:2])
-        self._show_quick_sentence(*downtimes[2:])
+        self._show_quick_sentence()
         if refusals := dict.fromkeys(answer.message for answer in self.forecasts if answer.duration_seconds is None):
             remarks = (Remark(Rating.WARNING, refusal) for refusal in refusals)
             self.answer.show_brief(brief_of(tr("Not all four ways are possible."), Rating.WARNING, remarks))
@@ -120,17 +132,32 @@ class StorageComparison(AnswerPage):
         is_counted = counts_clients(self._bridge.cluster, (self._vm,))
         lines = []
         for (kind, variant), answer in zip(_WAYS, self.forecasts, strict=True):
-            effects = _effects(answer, is_counted=is_counted)
+            effects = marked(_effects(answer, is_counted=is_counted), self._is_assumed)
             lines.append(f"{tr(TASK_KINDS[kind])} {tr(variant.value)}: {effects}.")
         details = (Detail("Duration and clients", tuple(lines)),)
-        self.answer.show_brief(_savings(downtimes, details))
+        figures = (
+            Figure(self._blackout_text(self.forecasts[0]), tr("live, with CSV")),
+            Figure(self._blackout_text(self.forecasts[1]), tr("live, without")),
+        )
+        self.answer.show_brief(_savings(downtimes, figures, details))
+
+    def _blackout_text(self, forecast: Forecast) -> str:
+        """That of a real cluster is as rough as in Migrate."""
+        seconds = forecast.blackout_seconds.middle if forecast.blackout_seconds else 0.0
+        text = blackout_text(seconds, forecast.time_range, is_real=self._is_real)
+        return marked(text.removeprefix("about "), self._is_assumed)
+
+    def _outcome(self, forecast: Forecast) -> str:
+        if forecast.duration_seconds is None:
+            return tr("not possible")
+        return tr("blackout {downtime}", downtime=self._blackout_text(forecast))
 
     def _show_live_bars(self, blackouts_seconds: list[float]) -> None:
         bars = [
             ChartBar(
                 tr(variant.value),
                 seconds,
-                _outcome(answer, seconds),
+                self._outcome(answer),
                 max(blackouts_seconds),
                 ColorRole.MAIN if variant is Variant.SHARED_VOLUME else ColorRole.SECOND,
                 heading=tr(TASK_KINDS[kind]) if variant is Variant.SHARED_VOLUME else "",
@@ -140,13 +167,13 @@ class StorageComparison(AnswerPage):
         ]
         self.bars.show_bars(bars)
 
-    def _show_quick_sentence(self, shared_seconds: float, dedicated_seconds: float) -> None:
+    def _show_quick_sentence(self) -> None:
         """As bars, these would dwarf those of the live migration."""
         shared, dedicated = self.forecasts[2:]
         sentence = tr(
             "Quick migration: {shared} with CSV, {dedicated} without.",
-            shared=_outcome(shared, shared_seconds),
-            dedicated=_outcome(dedicated, dedicated_seconds),
+            shared=self._outcome(shared),
+            dedicated=self._outcome(dedicated),
         )
         self.quick.setText(sentence)
 
@@ -163,27 +190,19 @@ def _titled(title: str, picture: ReachPicture) -> Panel:
     return panel
 
 
-def _savings(blackouts_seconds: list[float], details: tuple[Detail, ...]) -> Brief:
+def _savings(blackouts_seconds: list[float], figures: tuple[Figure, ...], details: tuple[Detail, ...]) -> Brief:
     live, live_on_lun, quick, quick_on_lun = blackouts_seconds
-    figures = (
-        Figure(format_seconds(live), tr("live, with CSV")),
-        Figure(format_seconds(live_on_lun), tr("live, without")),
-    )
     is_shorter = live < live_on_lun or quick < quick_on_lun
     headline = tr("A shared volume shortens the blackout" if is_shorter else "A shared volume saves no time here")
-    reason = tr("Both nodes can access it, so no LUN has to change its owner.")
+    reason = tr("Both nodes can access it, so no LUN has to change its owner.") if is_shorter else ""
     return Brief(headline, Rating.IN_PROGRESS, details=details, outcome=reason, figures=figures)
-
-
-def _outcome(forecast: Forecast, downtime_seconds: float) -> str:
-    if forecast.duration_seconds is None:
-        return tr("not possible")
-    return tr("blackout {downtime}", downtime=format_seconds(downtime_seconds))
 
 
 def _effects(forecast: Forecast, *, is_counted: bool) -> str:
     parts = []
-    if forecast.duration_seconds is not None:
+    if forecast.time_range is not None:
+        parts.append(tr("takes {duration}", duration=forecast.time_range.text))
+    elif forecast.duration_seconds is not None:
         parts.append(tr("takes {duration}", duration=format_seconds(forecast.duration_seconds.middle)))
     if forecast.streams_stalled:
         parts.append(tr("video stalls for {length}", length=format_seconds(forecast.stall_seconds)))

@@ -260,3 +260,17 @@ def test_unread_memory_gives_no_certain_blackout_even_without_a_range(context):
     assert "assumed" in unread.blackout_text
     answer = compared("VM00", (known, unread))
     assert (answer.rating, answer.figures) == (Rating.UNKNOWN, ())
+
+
+def test_real_migration_claims_nothing_that_was_not_measured(context, monkeypatch):
+    session, bridge, _ = context
+    side = opened(context).sides[1]
+    logged = msgspec.structs.replace(QUICK, id=1, result=MigrationResult(40.0, 0, 40.0, 0, True))
+    without_blackout = msgspec.structs.replace(QUICK, id=2, result=None)
+    play(bridge, session, [Frame(100 * NANOSECONDS, Pace(), ended_tasks=(logged, without_blackout))])
+    assert side.source.findData(without_blackout.id) == -1
+    with monkeypatch.context() as patch:
+        patch.setattr(bridge, "following", session)
+        side.choose(logged.id)
+    assert side.figures.text() == "duration 40 s, blackout 40 s"
+    assert side.answer_text == "Measured on the cluster; hvgui can't see its clients."

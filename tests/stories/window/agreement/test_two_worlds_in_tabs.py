@@ -12,10 +12,13 @@ from PySide6.QtWidgets import QAbstractButton, QApplication, QTabWidget, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.details.object_tabs import PAGES
+from hvgui.gui.features.migration.comparison import MigrationComparison
+from hvgui.gui.graphs.history import last_migration
 from hvgui.gui.model import objects
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -153,9 +156,13 @@ def test_result_of_a_migration_marks_what_rests_on_assumed_memory(
             qtbot.wait_for_answers()
             panes = app.window.panes
             above_tab = shown_in(panes.page, "page", without=panes.details.tabs.currentWidget())
-            return above_tab + shown_in(panes.tasks, "tasks")
+            window = show_migrations(app.window.context, web, ended=last_migration(app.bridge, web))
+            qtbot.waitUntil(lambda: isinstance(window.page, MigrationComparison))
+            compared = shown_in(window.page.sides[0].figures, "compare")
+            window.close()
+            return above_tab + shown_in(panes.tasks, "tasks") + compared
 
     first, second = in_both_worlds(PARTIAL_INVENTORIES["vm sizes"](), tmp_path, look)
-    assert any("It took" in shown.text for shown in first)
+    assert any("WEB moved to YEW" in shown.text for shown in first)
     faults = unmarked_differences(first, second)
     assert not faults, "\n".join(faults)
