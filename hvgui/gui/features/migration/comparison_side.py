@@ -78,9 +78,9 @@ class ShownMigration:
     has_guessed_writes: bool = False
     """Whether the later passes of a live migration copy what the guest is only assumed to change."""
     has_guessed_link: bool = False
-    """Whether it ran in the lab over a link whose speed is made up. A forecast has a range for that."""
+    """Whether the migration ran in the lab over a link whose speed is made up. A forecast has a range for that."""
     is_observed: bool = False
-    """Whether it took place on a real cluster, where nothing watches the clients."""
+    """Whether the migration took place on a real cluster, where nothing watches the clients."""
 
     @property
     def sent_text(self) -> str:

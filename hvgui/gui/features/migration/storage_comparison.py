@@ -142,7 +142,7 @@ class StorageComparison(AnswerPage):
         self.answer.show_brief(_savings(downtimes, figures, details))
 
     def _blackout_text(self, forecast: Forecast) -> str:
-        """That of a real cluster is as rough as in Migrate."""
+        """The blackout on a real cluster is as rough as in Migrate."""
         seconds = forecast.blackout_seconds.middle if forecast.blackout_seconds else 0.0
         text = blackout_text(seconds, forecast.time_range, is_real=self._is_real)
         return marked(text.removeprefix("about "), self._is_assumed)

@@ -53,7 +53,7 @@ class ChainStep:
     files: tuple[ChainStep | None, ...] = ()
     """The boxes below it, one row for each disk. None: it doesn't have that disk."""
     file_role: str = ""
-    """What its files are for, after their size."""
+    """What the files of the box are for, after their size."""
     file_icon: str = Kind.DISK.icon
     points_back: bool = False
     """Whether the VM has left this state for an earlier one."""

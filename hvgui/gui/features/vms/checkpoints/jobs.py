@@ -212,7 +212,7 @@ class TakeCheckpointJob(CheckpointJob):
     again_text = "&Take another"
 
     def chain(self) -> list[ChainStep]:
-        """Once it's taken, the files show what a checkpoint is. They get one row, because the graph needs the room."""
+        """The files of a finished checkpoint show what it is. They get one row, because the graph needs the room."""
         checkpoint = by_id(self.vm.snapshots).get(self.vm.current_snapshot)
         if self.phase is not JobPhase.DONE or checkpoint is None or checkpoint.is_deleted:
             return super().chain()

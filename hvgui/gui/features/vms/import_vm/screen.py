@@ -38,7 +38,7 @@ class ScreenView(NamedTuple):
     detail: str = ""
     started_share: float = 0.0
     role: str = ""
-    """Which of two VMs it is. Empty if it's shown alone."""
+    """The VM's part in a pair. Empty for a screen that is shown alone."""
 
 
 def screen_view(shown: ShownCopy, card: IdCard, started_share: float) -> ScreenView | None:
