@@ -1,6 +1,6 @@
 """Build the frozen program and its installation packages. Requires only Python 3.11.
 
-python3 packaging/build.py TARGET ...    deb, run, appimage, windows, macos, wheel, frozen, or all
+python3 packaging/build.py TARGET ...    deb, run, appimage, windows, zip, macos, wheel, frozen, or all
 python3 packaging/build.py --list        list the targets, and why some can't be built on this machine
 
 The packages go to dist/, each with a SHA-256 file next to it. Intermediate files go to build/. The program is frozen in

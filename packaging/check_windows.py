@@ -1,10 +1,11 @@
 """Check the Windows build under Wine, on Debian 12 for x86_64. Run it with the project's Python.
 
     packaging/check_windows.py              the tests (GUI stories only for the four main dialogs), then freeze,
-                                            install, migrate, export, import and uninstall
+                                            try the zip, install, migrate, export, import and uninstall
     packaging/check_windows.py --short      the smoke test, lab files, export, import and the quick tests
     packaging/check_windows.py --tests ...  only pytest, with these arguments
-    packaging/check_windows.py --installer  only freeze, install for one user and for all, use, upgrade and uninstall
+    packaging/check_windows.py --installer  only freeze, try the portable zip, install for one user and for all,
+                                            use, upgrade and uninstall
 
 A part that fails doesn't stop the others. The summary at the end counts the tests and says why some were skipped.
 The exit code is 0 if everything passed, 1 if something failed, and 2 if Wine can't be set up here.
@@ -24,7 +25,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from dev_setup.console import ROOT, SetupError, print_heading, print_status
-from installers import windows_installer
+from installers import portable_zip, windows_installer
 from windows_installation import ALL_USERS, ONE_USER, Installation, check_old_windows, expect
 from wine import ExitCodeError, Wine, unavailable_reason
 
@@ -88,7 +89,7 @@ def _parts(wine: Wine, options: argparse.Namespace) -> Parts:
         "Labs between Windows and Linux": lambda: exchange_labs(wine),
         "Tests": lambda: run_tests(wine, *selection),
     }
-    installed: Parts = {"Freeze, install, use, upgrade and uninstall": lambda: check_installer(wine)}
+    installed: Parts = {"Freeze, try the zip, install, use, upgrade and uninstall": lambda: check_installer(wine)}
     parts: Parts = {}
     if not options.installer:
         parts |= from_source
@@ -220,9 +221,12 @@ def exchange_labs(wine: Wine) -> None:
 
 
 def check_installer(wine: Wine) -> None:
-    """Freeze the program, and follow it from its installation to its removal, for one user and for all."""
+    """Freeze the program, try its zip, and follow it from installation to removal, for one user and for all."""
     print_heading("Freezing")
-    wine.run("python", "packaging/build.py", "frozen", folder=wine.project, seconds=_LONG_SECONDS, shown=True)
+    packages = _empty(wine.project / "dist")
+    wine.run("python", "packaging/build.py", "zip", folder=wine.project, seconds=_LONG_SECONDS, shown=True)
+    (archive,) = packages.glob("*.zip")
+    check_portable_zip(wine, archive)
     build = wine.project / "build"
     # This Wine can't run the usual 32-bit installer.
     setup = windows_installer.compile_installer(
@@ -240,6 +244,18 @@ def check_installer(wine: Wine) -> None:
         print_heading("Upgrading and uninstalling")
         installation.upgrade()
         installation.uninstall()
+
+
+def check_portable_zip(wine: Wine, archive: Path) -> None:
+    """Check that the windowed program runs where the zip is extracted, and writes nothing there."""
+    print_heading("Trying the portable zip")
+    folder = _empty(wine.drive / "my tools")
+    shutil.unpack_archive(archive, folder)
+    extracted = set(folder.rglob("*"))
+    wine.run(rf"C:\{folder.name}\{portable_zip.TOP_FOLDER}\hvgui.exe", "--smoke", folder=wine.drive, shown=True)
+    # The folder may be on a read-only share.
+    expect(set(folder.rglob("*")) == extracted, "the portable program wrote into its own folder.")
+    shutil.rmtree(folder)
 
 
 def _on_linux(*arguments: str) -> None:

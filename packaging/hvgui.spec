@@ -8,7 +8,7 @@ sys.path.insert(0, SPECPATH)
 
 from PyInstaller.utils.hooks import copy_metadata
 
-from installers import contents, licences, mac_plist
+from installers import contents, licences, mac_plist, windows_version
 
 ROOT = Path(SPECPATH).parent
 ICONS = Path(os.environ["HVGUI_ICONS"])  # drawn by build.py: hvgui.ico, hvgui.icns
@@ -41,6 +41,7 @@ def program(name, console):
         console=console,
         strip=False,  # stripping breaks numpy's libraries
         upx=False,
+        version=windows_version.version_resource(name) if sys.platform == "win32" else None,
         icon=str(ICONS / ("hvgui.icns" if sys.platform == "darwin" else "hvgui.ico")) if sys.platform != "linux" else None,
     )
 

@@ -48,7 +48,7 @@ jobs:
             container: ubuntu:22.04
             targets: deb run appimage wheel
           - os: windows-latest
-            targets: windows
+            targets: windows zip
           - os: macos-latest
             targets: macos
           - os: macos-15-intel
@@ -112,6 +112,14 @@ jobs:
           apt-get install -y ./dist/hvgui_*.deb
           cd / && hvgui --version && hvgui --smoke
           apt-get purge -y hvgui
+      - name: Extract the portable zip and smoke-test the program
+        if: runner.os == 'Windows'
+        shell: pwsh
+        run: |
+          $zip = Get-Item dist\hvgui-*-portable.zip
+          Expand-Archive -LiteralPath $zip.FullName -DestinationPath "$env:RUNNER_TEMP\portable"
+          & "$env:RUNNER_TEMP\portable\hvgui\hvgui-console.exe" --smoke
+          if ($LASTEXITCODE -ne 0) { exit $LASTEXITCODE }
       - name: Run the Windows installer and smoke-test the program
         if: runner.os == 'Windows'
         shell: pwsh

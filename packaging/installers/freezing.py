@@ -14,7 +14,7 @@ from pathlib import Path
 
 from dev_setup.console import ROOT, SetupError, print_status, run_with_progress
 
-from installers import icons
+from installers import icons, windows_version
 from installers.project import dependencies, version
 
 BUILD = ROOT / "build"
@@ -47,6 +47,8 @@ def frozen() -> Path:
     if reason is not None:
         raise SetupError(f"PyInstaller failed ({reason}). The full output is in {log}.")
     _strip()
+    if _IS_WINDOWS:
+        windows_version.check_programs(FROZEN)
     run_smoke_test(program())
     return FROZEN
 

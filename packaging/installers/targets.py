@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from installers import appimage, deb, dmg, freezing, self_extracting, wheel, windows_installer
+from installers import appimage, deb, dmg, freezing, portable_zip, self_extracting, wheel, windows_installer
 
 SYSTEMS = {"linux": "Linux", "win32": "Windows", "darwin": "macOS"}
 
@@ -61,6 +61,7 @@ TARGETS = {
             ("win32",),
             (("makensis", "https://nsis.sourceforge.io, or 'choco install nsis'"),),
         ),
+        Target("zip", "the portable zip for Windows", portable_zip.build, ("win32",)),
         Target("macos", "the disk image for macOS", dmg.build, ("darwin",), (("hdiutil", "it comes with macOS"),)),
         Target("wheel", "the wheel for pip", wheel.build, _ALL),
     )

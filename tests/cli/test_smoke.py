@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -10,7 +11,8 @@ from pathlib import Path
 import pytest
 
 import hvgui
-from hvgui import cli
+from hvgui import cli, shipped
+from hvgui.gui.shell.smoke_test import check_self_test_is_installed
 
 ROOT = Path(hvgui.__file__).parents[1]
 
@@ -38,11 +40,12 @@ def smoke(home: Path, code: str, folder: Path | None = None) -> subprocess.Compl
 def test_smoke_test_migrates_a_vm_and_leaves_no_files(tmp_path: Path) -> None:
     ended = smoke(tmp_path, "", folder=Path("/") if os.name == "posix" else None)
     assert (ended.returncode, ended.stderr) == (0, "")
-    painted, opened, forecast, arrived = ended.stdout.splitlines()
+    painted, opened, forecast, arrived, self_test = ended.stdout.splitlines()
     assert painted == "The window was painted."
     assert opened == "The sample article-lab was opened."
     assert forecast == "The forecast for FS01 came from a separate process."
     assert arrived.startswith("FS01 was migrated to NODE2 in ")
+    assert self_test == "Help > Test this computer is installed. It wasn't run."
     assert [path.name for path in tmp_path.rglob("*") if path.suffix in {".hvlab", ".conf", ".ini"}] == []
 
 
@@ -82,6 +85,19 @@ def test_failure_gives_a_clear_error(tmp_path: Path, code: str, sentence: str) -
     assert ended.returncode == 1
     assert ended.stderr.splitlines()[-1].startswith("hvgui: the smoke test failed: ")
     assert sentence in ended.stderr.splitlines()[-1]
+
+
+@pytest.mark.thorough
+def test_smoke_test_misses_each_script_of_the_self_test(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    check_self_test_is_installed()
+    for name in ("self_test", "collector"):
+        shutil.copytree(shipped.shipped_file(name), tmp_path / name)
+    monkeypatch.setattr(shipped, "shipped_folder", lambda: tmp_path)
+    for script in [*tmp_path.glob("self_test/*"), *tmp_path.glob("collector/*.ps1")]:
+        script.unlink()
+        with pytest.raises(FileNotFoundError, match=script.name):
+            check_self_test_is_installed()
+        script.touch()
 
 
 def test_smoke_test_takes_no_file(capsys: pytest.CaptureFixture[str]) -> None:

@@ -10,6 +10,7 @@ import struct
 import subprocess
 import sys
 import tomllib
+import zipfile
 from configparser import ConfigParser
 from pathlib import Path
 from xml.etree import ElementTree
@@ -24,9 +25,11 @@ from installers import (
     licences,
     linux_tree,
     mac_plist,
+    portable_zip,
     project,
     targets,
     windows_installer,
+    windows_version,
 )
 from installers.icon_formats import icns, ico
 from installers.icons import draw
@@ -168,7 +171,8 @@ def test_unbuildable_target_gives_a_reason_and_remedy(
         commands.main(["rpm"], "")
     assert end.value.code == 2
     assert (
-        "unknown target 'rpm'; available: frozen, deb, run, appimage, windows, macos, wheel" in capsys.readouterr().err
+        "unknown target 'rpm'; available: frozen, deb, run, appimage, windows, zip, macos, wheel"
+        in capsys.readouterr().err
     )
     assert commands.main(["--list"], "") == 0
     assert len(capsys.readouterr().out.splitlines()) == len(targets.TARGETS)
@@ -336,6 +340,24 @@ def test_windows_installer_compiles_with_any_payload(tmp_path: Path) -> None:
     (payload / "_internal").rmdir()
     with pytest.raises(SetupError, match="makensis failed"):
         windows_installer.compile_installer(payload, drawn, tmp_path / "hvgui-9-setup.exe")
+
+
+def test_portable_zip_has_the_program_and_the_license_in_one_folder(tmp_path: Path) -> None:
+    payload = tmp_path / "payload"
+    (payload / "_internal").mkdir(parents=True)
+    (payload / "hvgui.exe").write_bytes(b"MZ")
+    (payload / "_internal" / "of 1970").write_bytes(b"part")
+    os.utime(payload / "_internal" / "of 1970", (100_000, 100_000))
+    with zipfile.ZipFile(portable_zip.pack(payload, tmp_path / "dist")) as archive:
+        assert set(archive.namelist()) == {"hvgui/LICENSE.txt", "hvgui/hvgui.exe", "hvgui/_internal/of 1970"}
+        assert archive.read("hvgui/hvgui.exe") == b"MZ"
+
+
+def test_installer_and_program_have_the_same_version_information() -> None:
+    script = windows_installer.SCRIPT.read_text(encoding="utf-8").replace("${VERSION}", hvgui.__version__)
+    of_installer = dict(re.findall(r'VIAddVersionKey "(\w+)" "(.*)"', script))
+    del of_installer["FileDescription"]
+    assert of_installer.items() <= windows_version.version_texts("hvgui").items()
 
 
 def test_windows_uninstaller_removes_what_was_installed() -> None:

@@ -109,7 +109,7 @@ def test_only_a_tag_publishes_a_release_and_with_checksums(workflow: dict[str, A
 
 def test_builds_are_tested_and_uploaded(workflow: dict[str, Any]) -> None:
     runs = "\n".join(step.get("run", "") for step in workflow["jobs"]["build"]["steps"])
-    assert runs.count("--smoke") == 2
+    assert runs.count("--smoke") == 3
     last = workflow["jobs"]["build"]["steps"][-1]
     assert last["uses"].startswith("actions/upload-artifact@")
     assert last["with"]["path"] == "dist/*"

@@ -1,7 +1,7 @@
 """A smoke test: runs a short scenario to check that the installation is complete.
 
-It paints the window, opens a sample, gets a forecast from a worker process, migrates a VM, and exits. Settings and lab
-are stored in a temporary folder.
+It paints the window, opens a sample, gets a forecast from a worker process, migrates a VM, and looks for the parts
+of Test this computer, which it doesn't run. Settings and lab are stored in a temporary folder.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from hvgui.exchange.inventory.collector import WITHOUT_WINDOWS_POWERSHELL
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.opening import LAB_SUFFIX
+from hvgui.shipped import shipped_file
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.part import JobPart
@@ -111,6 +112,8 @@ class SmokeScenario(QObject):
         yield f"the sample {DEFAULT_SAMPLE} to open", lambda: window.panes is not None
         self._log(f"The sample {DEFAULT_SAMPLE} was opened.")
         yield from self._migration()
+        check_self_test_is_installed()
+        self._log("Help > Test this computer is installed. It wasn't run.")
 
     def _migration(self) -> Iterator[Step]:
         from hvgui.gui.commands.opens import is_assembling  # noqa: PLC0415
@@ -181,6 +184,18 @@ class SmokeScenario(QObject):
     def _end(self) -> None:
         self._timer.stop()
         QApplication.exit()
+
+
+def check_self_test_is_installed() -> None:
+    """Load the modules of Test this computer and find its scripts. Raises ImportError or FileNotFoundError."""
+    from hvgui.exchange.inventory import collector  # noqa: PLC0415
+    from hvgui.gui.shell.following import self_test_dialog  # noqa: F401, PLC0415  it imports the test's other modules
+    from hvgui.real_cluster.powershell import script_process  # noqa: PLC0415
+    from hvgui.real_cluster.steps.self_test import own_vms  # noqa: PLC0415
+
+    shipped_file(own_vms.SHIPPED_SCRIPT)
+    shipped_file(f"collector/{collector.SCRIPT_NAME}")
+    shipped_file(f"collector/{script_process.SCRIPT_NAME}")
 
 
 def _first_clustered_vm(cluster: Cluster) -> VmId:

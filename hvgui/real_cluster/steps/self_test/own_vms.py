@@ -18,6 +18,7 @@ from hvgui.real_cluster.steps.self_test.empty_disc import empty_disc
 from hvgui.shipped import shipped_file
 
 THIS_COMPUTER = "localhost"
+SHIPPED_SCRIPT = "self_test/own_vms.ps1"
 _LONGEST_SECONDS = 900
 _ID_OF_CMDLET_ERROR = re.compile(r"(HRESULT )?[A-Za-z0-9.]+,[A-Za-z0-9.-]+|[A-Za-z]+Exception", re.ASCII)
 _T = TypeVar("_T")
@@ -160,7 +161,7 @@ class OwnVms:
         return self._run("remove", _Answer).left
 
     def _run(self, action: str, kind: type[_T], *more: str) -> _T:
-        script = shipped_file("self_test/own_vms.ps1")
+        script = shipped_file(SHIPPED_SCRIPT)
         output, errors = run_script(script, ("-Action", action, "-Folder", self.folder, *more))
         lines = [line for line in output.splitlines() if line.startswith(b"{")]
         if lines:
