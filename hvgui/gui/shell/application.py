@@ -80,20 +80,23 @@ def run_window(argument: str | None, *, follows_this_computer: bool = False) -> 
     prepare(application)
     log = Log(waits=True)
     app = Application(application, log)
+    running = contextlib.ExitStack()
+    app.window.equipped.connect(lambda: running.enter_context(log.record_crashes()))
     if follows_this_computer:
         app.begin_with_this_computer()
     else:
         app.open_first(argument)
     app.window.show()
     previous_handlers = {number: signal.signal(number, app.end) for number in (signal.SIGINT, signal.SIGTERM)}
-    with contextlib.ExitStack() as running:
+    with running:
         # The window comes first. A signal before then is handled when this timer fires.
         later = timer("after the start", app, log.open_file, _AFTER_START_MS)
         later.timeout.connect(lambda: running.enter_context(_woken_by_signals()))
+        later.timeout.connect(app.offer_crash_report)
         later.start()
         running.callback(later.stop)
         code = application.exec()
-    app.close()
+        app.close()
     log.close()
     for number, handler in previous_handlers.items():
         signal.signal(number, handler)
@@ -455,6 +458,25 @@ class Application(QObject):
         from hvgui.gui.shell.stopping import stop_source_of  # noqa: PLC0415  not before it is wanted
 
         stop_source_of(error, self.window)
+
+    def offer_crash_report(self) -> None:
+        """Offer the problem report if an earlier run has crashed, and no other start has offered it."""
+        crashes = self._log.collect_crashes() if self._log is not None else []
+        if not crashes:
+            return
+        from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
+
+        self.errors.traces.extend(crashes)
+        # A notice would disappear as soon as a lab opens.
+        QuestionDialog(
+            self.window,
+            tr("hvgui closed unexpectedly. Do you want to see the problem report?"),
+            name="earlier crash",
+            verb=tr("Show report"),
+            title=tr("Problem report"),
+            note=tr("The report shows when and where hvgui crashed. The log keeps that too. Nothing is sent."),
+            on_accept=self.show_report,
+        ).open()
 
     def show_report(self) -> None:
         """Show what went wrong, the versions, and the last events. One dialog collects all problems."""

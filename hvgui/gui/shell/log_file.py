@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import Callable
+from contextlib import AbstractContextManager
 from functools import cached_property
 from pathlib import Path
 
@@ -46,6 +47,21 @@ class Log:
     def open_file(self) -> None:
         """Write the lines so far to the file, and further ones as they come."""
         self._file.open()
+
+    def record_crashes(self) -> AbstractContextManager[None]:
+        """Return a context in which a crash of the process leaves its stack beside the log."""
+        from hvgui.gui.shell import crash_recorder  # noqa: PLC0415  not before the first paint
+
+        return crash_recorder.record_crashes(self.path.parent)
+
+    def collect_crashes(self) -> list[str]:
+        """Move the stacks of earlier crashes into the log, and return them."""
+        from hvgui.gui.shell import crash_recorder  # noqa: PLC0415  not before the first paint
+
+        crashes = crash_recorder.collect_crashes(self.path.parent)
+        for crash in crashes:
+            _root_log.error("%s", crash)
+        return crashes
 
     @cached_property
     def path(self) -> Path:

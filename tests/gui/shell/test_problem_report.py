@@ -19,6 +19,7 @@ from hvgui.gui.shell import log_file
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text
 from hvgui.gui.shell.log_file import Log
+from hvgui.gui.widgets.question import QuestionDialog
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 
@@ -129,6 +130,21 @@ def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Appl
     assert "A report is in crash.txt." in text.toPlainText()
     assert "node-lost: NODE2 is lost" in text.toPlainText()
     assert app.window.notice.text == crash.message
+    dialog.close()
+
+
+def test_report_of_an_earlier_crash_is_offered_once(app: Application, log: Log, expect_log: Expectation) -> None:
+    fault = "Fatal Python error: Segmentation fault"
+    log.path.with_name("run-1-1.stack").write_text(f"hvgui 0.10.0\n{fault}\n")
+    with expect_log(fault):
+        app.offer_crash_report()
+    app.offer_crash_report()
+    (question,) = app.window.findChildren(QuestionDialog)
+    question.buttons.main.click()
+    dialog = app.window.findChild(ProblemReportDialog)
+    what_went_wrong, _, _ = dialog.findChild(QPlainTextEdit).toPlainText().partition("Versions")
+    assert fault in what_went_wrong
+    assert fault in log.path.read_text(encoding="utf-8")
     dialog.close()
 
 
