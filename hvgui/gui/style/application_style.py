@@ -104,7 +104,7 @@ class TypedNumber(QObject):
         line.textEdited.connect(self._on_text_edited)
         field.editingFinished.connect(self._end)
         _application().aboutToQuit.connect(self._end)
-        line.inputRejected.connect(self._show_range)
+        line.inputRejected.connect(self._show_hint)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Complete the number before any other action of the user."""
@@ -131,10 +131,12 @@ class TypedNumber(QObject):
             self._line.textChanged.emit(self._line.text())
             self._field.setKeyboardTracking(False)
         elif self._field.hasFocus():
-            self._show_range()
+            self._show_hint()
 
-    def _show_range(self) -> None:
-        """Show the valid range below the field if the number is too small or can't get another digit."""
+    def _show_hint(self) -> None:
+        """Say below the field what to enter, if the number is unclear, too small or can't get another digit."""
+        from hvgui.gui.style.number_format import why_unclear  # noqa: PLC0415  not before the first paint
+
         field = self._field
         if isinstance(field, QSpinBox | QDoubleSpinBox):
             ends = (field.minimum(), field.maximum())
@@ -142,7 +144,12 @@ class TypedNumber(QObject):
             numbers = (field.textFromValue(end) for end in ends)  # type: ignore[arg-type]
             least, most = (f"{field.prefix()}{number}{field.suffix()}" for number in numbers)
             hint = tr("Enter a number from {least} to {most}.", least=least, most=most)
-            QToolTip.showText(field.mapToGlobal(field.rect().bottomLeft()), hint, field)
+            show_hint_below(field, why_unclear(field) or hint)
+
+
+def show_hint_below(field: QWidget, hint: str) -> None:
+    """Show a tooltip below a field."""
+    QToolTip.showText(field.mapToGlobal(field.rect().bottomLeft()), hint, field)
 
 
 def count_when_complete(field: QAbstractSpinBox) -> None:

@@ -142,13 +142,13 @@ def test_memory_takes_any_unit_and_a_bare_number_is_gigabytes(
     assert (field.amount, field.accessibleDescription()) == (megabytes * MIB, understood)
 
 
-@pytest.mark.quick_cases("1,5 GB-measure0")
+@pytest.mark.quick_cases("1,5000 MB-measure0")
 @pytest.mark.parametrize("measure", [SIZE, MEMORY])
-@pytest.mark.parametrize("typed", ["1,5 GB", "1,5000 MB", "0,500 GB", "3 apples"])
+@pytest.mark.parametrize("typed", ["1,5000 MB", "1024,000 GB"])
 def test_size_is_refused_when_it_could_be_misread(qtbot: QtBot, measure: Measure, typed: str) -> None:
     field = _field(qtbot, measure, GIB)
     _type(qtbot, field, typed)
-    with pytest.raises(ValueError, match="isn't a size such as"):
+    with pytest.raises(ValueError, match="is ambiguous"):
         _ = field.amount
 
 

@@ -161,13 +161,17 @@ def test_keyboard_moves_a_slider_and_escape_returns_to_the_form_as_it_was(qtbot,
 @pytest.mark.thorough
 def test_typed_value_is_taken_or_refused_with_a_sentence(qtbot, user: Newcomer) -> None:
     _, view = open_experiment(user)
-    for text in ("fast", "0", "1,5 Gbit/s", "900 Gbit/s", "-1", "nan"):
+    for text in ("fast", "0", "900 Gbit/s", "-1", "nan"):
         user.types(SPEED, text)
         qtbot.keyClick(view.speed.field, Qt.Key.Key_Return)
         assert view.speed.error == "Enter a value between 100 Mbit/s and 100 Gbit/s.", text
         assert not view.use.isEnabled()
 
-    user.types(SPEED, "3.3")
+    user.types(SPEED, "1,5000")
+    qtbot.keyClick(view.speed.field, Qt.Key.Key_Return)
+    assert "is ambiguous" in view.speed.error
+
+    user.types(SPEED, "3,3")
     qtbot.keyClick(view.speed.field, Qt.Key.Key_Return)
 
     assert view.speed.field.text() == "3.3 Gbit/s"

@@ -257,7 +257,7 @@ def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
         field.value = was
         assert marked_fields(dialog) == []
         assert (form.draft.obstacle, form.draft.requests) == ("", ())
-    demand(qtbot, dialog, "1,5 GB")
+    demand(qtbot, dialog, "3 apples")
     assert "isn't a size" in label_text(dialog, "trial note")
     assert (named(app, "VM00").memory.settings, named(app, "VM00").state) == (before, VmState.RUNNING)
 

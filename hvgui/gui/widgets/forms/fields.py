@@ -12,12 +12,10 @@ from typing import Generic, TypedDict, TypeVar, Unpack
 from PySide6.QtCore import Qt, QTime, Signal, SignalInstance
 from PySide6.QtWidgets import (
     QCheckBox,
-    QDoubleSpinBox,
     QFormLayout,
     QLineEdit,
     QSizePolicy,
     QSlider,
-    QSpinBox,
     QTimeEdit,
     QWidget,
 )
@@ -29,6 +27,7 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, ChoiceButtons, choices_of
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE, Measure, QuantityField
+from hvgui.gui.widgets.forms.spin_boxes import DecimalSpinBox, WholeSpinBox
 from hvgui.requests.core.problems import capitalized
 
 T = TypeVar("T")
@@ -233,10 +232,9 @@ def number(
     **details: Unpack[FieldOptions],
 ) -> Field[int]:
     """Create a field for a whole number. `least` is the text for its minimum."""
-    spin = QSpinBox()
+    spin = WholeSpinBox()
     spin.setRange(*span)
     spin.setSingleStep(step)
-    spin.setGroupSeparatorShown(True)
     spin.setSpecialValueText(least)
     spin.setValue(value)
     return Field(
@@ -328,7 +326,7 @@ def options(
     return Field(name, caption, buttons, (lambda: buttons.chosen, buttons.choose), (buttons.toggled,), **details)
 
 
-class ExactNumber(QDoubleSpinBox):
+class ExactNumber(DecimalSpinBox):
     """A field for a decimal number that keeps the exact value until the user changes it.
 
     The number is `factor` times what is shown.
@@ -340,7 +338,6 @@ class ExactNumber(QDoubleSpinBox):
         self._factor = factor
         self.setDecimals(decimals)
         self.setRange(*span)
-        self.setGroupSeparatorShown(True)
         self.show_number(number)
 
     def show_number(self, number: float) -> None:

@@ -28,11 +28,11 @@ from hvgui.cluster.values.units import (
     parse_duration,
     parse_rate,
 )
+from hvgui.gui.style.number_format import localize_number, normalize_number
 from hvgui.gui.widgets.controls import Label
 
 _NUMBER = re.compile(r"\s*[0-9]+(?:\.[0-9]+)?\s*")
 _UNIT = re.compile(r"\s*[0-9.,]+\s*([^\s0-9.,].*?)\s*")
-_GROUPED = re.compile(r"^\s*[1-9][0-9]{0,2}(?:,[0-9]{3})+(?![0-9,])")
 _GAP = 8
 
 
@@ -76,7 +76,7 @@ def format_megabytes(size_bytes: float) -> str:
 def _memory_text(size_bytes: float) -> str:
     """Return a memory size in its usual unit, or in MB if that unit would round it."""
     text = format_bytes(size_bytes)
-    if parse_bytes(_ungrouped(text)) == size_bytes:
+    if parse_bytes(text) == size_bytes:
         return text
     return format_megabytes(size_bytes)
 
@@ -129,7 +129,7 @@ class QuantityField(QLineEdit):
 
     @property
     def whole_text(self) -> str:
-        """The text with its unit."""
+        """The text with a normalized number and a unit. Raises UnclearNumberError."""
         return complete_text(self.text(), self._unit)
 
     def setText(self, text: str | None) -> None:
@@ -147,11 +147,7 @@ class QuantityField(QLineEdit):
         if 0 < number < 1:
             decimals -= math.floor(math.log10(number))
         digits = f"{number:,.{decimals}f}".rstrip("0").rstrip(".")
-        return f"{digits} {self._unit}"
-
-    @property
-    def _lacks_unit(self) -> bool:
-        return _NUMBER.fullmatch(_ungrouped(self.text())) is not None
+        return localize_number(f"{digits} {self._unit}")
 
     def _update_hint(self) -> None:
         """Show how the text is interpreted."""
@@ -167,21 +163,23 @@ class QuantityField(QLineEdit):
     def _other_form(self) -> str:
         """Return the quantity in the form that wasn't typed, or an empty string if that adds nothing."""
         if _unit_of(self.whole_text).lower() == self._unit.lower():
-            other = self._measure.write(self.amount)
+            other = localize_number(self._measure.write(self.amount))
         else:
             other = self._in_own_unit(self.amount)
-        if _unit_of(other) == _unit_of(self.text()):
+        # Deleting a digit of `2,048 GB` turns its comma into a decimal mark, which the user should see.
+        has_other_mark = "," in self.text() and "." not in self.text() and "." in other
+        if _unit_of(other) == _unit_of(self.text()) and not has_other_mark:
             return ""
         return other
 
     def _complete(self) -> None:
         """Write the quantity in the field's unit, unless that would round it."""
-        if self._lacks_unit:
-            self._reword(f"{self.text().strip()} {self._unit}")
-            return
         try:
+            if _NUMBER.fullmatch(normalize_number(self.text())):
+                self._reword(f"{self.text().strip()} {self._unit}")
+                return
             text = self._in_own_unit(self.amount)
-            is_exact = self._measure.read(_ungrouped(text)) == self.amount
+            is_exact = self._measure.read(normalize_number(text)) == self.amount
         except ValueError:
             return  # The form says what is wrong with it.
         if is_exact and text != self.text():
@@ -202,16 +200,11 @@ class QuantityField(QLineEdit):
 
 
 def complete_text(typed: str, unit: str) -> str:
-    """Return what was typed as a `Measure` reads it: without commas between thousands, and with a unit."""
-    text = _ungrouped(typed)
+    """Return what was typed as a `Measure` reads it: a normalized number and a unit. Raises UnclearNumberError."""
+    text = normalize_number(typed)
     return f"{text.strip()} {unit}" if _NUMBER.fullmatch(text) else text
 
 
 def _unit_of(text: str) -> str:
     match = _UNIT.fullmatch(text)
     return "" if match is None else match[1]
-
-
-def _ungrouped(text: str) -> str:
-    """Remove the commas between thousands. Any other comma stays, so that `1,5 GB` is refused and not read as 15."""
-    return _GROUPED.sub(lambda match: match[0].replace(",", ""), text)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QMenu, QSizePolicy, QSpinBox, QWidget
+from PySide6.QtWidgets import QMenu, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.cards.before_after import BeforeAfter
@@ -13,6 +13,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, link_button, spring, with_name
 from hvgui.gui.widgets.forms.choices import ChoiceBox
+from hvgui.gui.widgets.forms.spin_boxes import WholeSpinBox
 
 _LOAD_PERCENTS = (1, 900)
 _USUAL_LOAD_PERCENT = 10
@@ -34,7 +35,7 @@ class WhatIfControls(QWidget):
         self.case_box = CaseBox()
         for box in (self.kind, self.case_box):
             box.setMinimumWidth(_NARROWEST_BOX)
-        self.percent = with_name(QSpinBox(self), "percent", tr("Additional load"))
+        self.percent = with_name(WholeSpinBox(self), "percent", tr("Additional load"))
         self.percent.setRange(*_LOAD_PERCENTS)
         self.percent.setValue(_USUAL_LOAD_PERCENT)
         self.percent.setPrefix("+")

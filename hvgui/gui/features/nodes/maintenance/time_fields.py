@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from PySide6.QtGui import QValidator
 from PySide6.QtWidgets import QLineEdit, QSizePolicy, QWidget
 
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.calendar import DAY_NS, WEEK_NS, Calendar
 from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.style.number_format import localize_number
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label
 from hvgui.gui.widgets.forms.fields import ExactNumber, Field
@@ -112,20 +112,15 @@ def _moment_field(name: str, caption: str, widest: str, tip: str, on_left: Calla
 
 
 class _Minutes(ExactNumber):
-    """A field for minutes. It only shows a decimal if there is one, and takes a point or a comma before it."""
-
-    def validate(self, text: str, position: int) -> tuple[QValidator.State, str, int]:
-        point = self.locale().decimalPoint()
-        return super().validate(text.replace(",", point).replace(".", point), position)
+    """A field for minutes. It only shows a decimal if there is one."""
 
     def textFromValue(self, value: float) -> str:
-        return super().textFromValue(value).removesuffix(f"{self.locale().decimalPoint()}0")
+        return localize_number(f"{value:.1f}".removesuffix(".0"))
 
 
 def minutes_field(name: str, caption: str, min_minutes: float, tip: str) -> Field[float]:
     """Return a field that shows minutes, and whose value is in seconds."""
     spin = _Minutes(_MINUTE, span=(min_minutes, _MAX_MINUTES), factor=_MINUTE)
-    spin.setGroupSeparatorShown(False)
     access = (lambda: spin.number, spin.show_number)
     return Field(name, caption, spin, access, (spin.valueChanged,), unit=tr("min"), tip=tip)
 

@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QLineEdit, QSizePolicy, QSpacerItem, QWidget
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.migration.migrate.experiment.slider import TrackSlider
 from hvgui.gui.features.migration.migrate.experiment.tracks import Track
+from hvgui.gui.style.number_format import UnclearNumberError, localize_number, normalize_number
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
@@ -83,7 +84,7 @@ class ConditionControl(QWidget):
         text = self.slider.track.scale.format(value)
         self._shown_value = value
         self._unit = text.split()[-1]
-        self.field.setText(text)
+        self.field.setText(localize_number(text))
         self._set_error("")
 
     def _show_note(self) -> None:
@@ -112,6 +113,11 @@ class ConditionControl(QWidget):
             self.value_chosen.emit(value)
 
     def _on_typed(self) -> None:
+        try:
+            normalize_number(self.field.text())
+        except UnclearNumberError as error:
+            self._set_error(str(error))
+            return
         track = self.slider.track
         value = self._read_field()
         if value is not None:
