@@ -16,6 +16,7 @@ from hvgui.exchange.files.csv_files import NotCsvError, read_csv
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.exchange.files.sqlite_files import RECORDING_MARK, RECORDING_SUFFIX
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
+from hvgui.exchange.files.text_formats import is_json_with_comment, is_proxmox_configuration, is_script, is_settings
 
 _HEAD_BYTES = 64 * 1024
 _TOML = re.compile(r"\s*(\[\[?[\w.-]+\]\]?\s*$|[\w.-]+\s*=\s*\S)")
@@ -273,6 +274,8 @@ def _by_text(path: Path, head: bytes) -> FileKind:
         raise _UndeterminedFileError(unknown_format)
     if "\0" in text:
         raise UnknownFileError(unknown_format)
+    if message := other_text_message(path, head):
+        raise UnknownFileError(message)
     if text.startswith("<"):
         return _kind_of_markup(path, text)
     if _JSON_START.match(text) and not _is_toml_table(text):
@@ -303,6 +306,23 @@ def _kind_of_json(head: bytes, text: str) -> FileKind:
     if _JSON_OF_A_LIST.search(text) and not _JSON_OF_HYPER_V.search(text):
         return FileKind.TABLE
     return FileKind.INVENTORY
+
+
+def other_text_message(path: Path, head: bytes) -> str:
+    """Return what to do instead if a file is commented JSON, settings or a script, or else an empty text."""
+    text = _text_of(head)
+    if is_json_with_comment(text):
+        return f"{path.name} has a comment, which JSON doesn't allow. Remove all comments, and try again."
+    if is_script(text):
+        return f"{path.name} is a script, not an inventory or a list of VMs. Select the file that it writes."
+    if is_proxmox_configuration(text):
+        return (
+            f"{path.name} is a Proxmox VE configuration file, which hvgui doesn't read. Import the output of this "
+            "command instead: pvesh get /cluster/resources --output-format json"
+        )
+    if is_settings(text):
+        return f"{path.name} is YAML or a list of settings, which hvgui doesn't read. Export the VMs as CSV or JSON."
+    return ""
 
 
 def log_message(path: Path, head: bytes) -> str:

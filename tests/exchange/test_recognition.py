@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from hvgui.exchange.imports.found_vms import ImportRefusedError
+from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, recognize_file, unsupported_file_message
 
 FILES = Path(__file__).parents[1] / "data" / "files"
@@ -109,3 +111,47 @@ def test_all_console_output_gets_the_advice_to_export(tmp_path, printed, encodin
     path.write_bytes(printed.encode(encoding))
     with pytest.raises(UnknownFileError, match="Export-Csv"):
         recognize_file(path)
+
+
+PROXMOX = "#web\ncores: 2\nnet0: virtio=BC:24:11:00:00:01,bridge=vmbr0\nscsi0: lvm:vm-100-disk-0,size=32G\n[before]\n"
+ROWS = '{"name": "a", "memory": 4},\n{"name": "b", "memory": 4},\n{"name": "c", "memory": 4}\n'
+NO_TABLES = {
+    "Proxmox": (PROXMOX, "Proxmox VE"),
+    "comment before": (f"// mine\n[\n{ROWS}]", "has a comment"),
+    "block before": (f"/* mine\n too */ [\n{ROWS}]", "has a comment"),
+    "hash before": (f"# mine\n[\n{ROWS}]", "has a comment"),
+    "comment inside": (f"[ // mine\n{ROWS}]", "has a comment"),
+    "comment after": (f"[\n{ROWS}] // mine", "has a comment"),
+    "YAML": ("---\nvms:\n  - name: a\n    tags: [x, y]\n  - name: b\n    tags: [x, z]\n", "YAML"),
+    "PowerShell": ("# mine\n$a = 1, 2\n$b = 3, 4\n", "a script"),
+    "shell": ("#!/bin/sh\nqm list | sort\npct list | sort\n", "a script"),
+}
+
+
+@pytest.mark.parametrize("case", NO_TABLES)
+def test_other_text_with_commas_is_no_table(tmp_path: Path, case: str) -> None:
+    text, words = NO_TABLES[case]
+    path = tmp_path / "export.txt"
+    for encoding in ("utf-8", "utf-16"):
+        path.write_text(text, encoding=encoding)
+        with pytest.raises(UnknownFileError, match=words):
+            recognize_file(path)
+        with pytest.raises(ImportRefusedError, match=words):
+            scan_for_vms(path)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "#TYPE VirtualMachine\nName,Memory\na,4\n",
+        "#,Name,Memory\n1,a,4\n",
+        "[#],[Name]\n1,a // b\n",
+        "Customer: Contoso\nDate: today\nAuthor: me\nName,Memory\na,4\n",
+        'Name,Notes\na,"\n$a = 1\nnet0: x"\n',
+        '[{"name": "a \\" // b", "notes": "see /* and # this", "memory": 4}]',
+    ],
+)
+def test_table_stays_a_table_when_parts_look_like_other_text(tmp_path: Path, text: str) -> None:
+    path = tmp_path / "export.txt"
+    path.write_text(text, encoding="utf-8")
+    assert recognize_file(path) is FileKind.TABLE

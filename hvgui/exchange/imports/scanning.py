@@ -47,6 +47,7 @@ from hvgui.exchange.recognition import (
     is_ova_file,
     log_message,
     other_product,
+    other_text_message,
     unsupported_file_message,
 )
 from hvgui.exchange.vhd.errors import VhdError
@@ -129,8 +130,8 @@ def _refuse_other_files(path: Path, head: bytes, tail: bytes) -> None:
         raise ImportRefusedError(f"{text} Use that product to export the VM as an OVF file, and import that file.")
     if archive:
         raise ImportRefusedError(f"{name} is {archive}. Extract it, and select the folder.")
-    if log := log_message(path, head):
-        raise ImportRefusedError(log)
+    if message := log_message(path, head) or other_text_message(path, head):
+        raise ImportRefusedError(message)
     if disk or path.suffix.lower() in (".vhd", ".vhdx"):
         damage = ""
         if path.suffix.lower() == ".vhdx" or disk in ("a VHDX disk", "a VHD disk"):
