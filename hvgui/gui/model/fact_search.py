@@ -15,7 +15,8 @@ if TYPE_CHECKING:
     from hvgui.cluster.records.vms import VirtualMachine
     from hvgui.gui.model.cluster_view import ClusterView
 
-_COMPARISON = re.compile(r"(?P<sign>[<>]=?|=|)(?P<number>[0-9]{1,12}(\.[0-9]+)?)(?P<unit>ms|s|min|h|d|)")
+_COMPARISON = re.compile(r"(?P<sign>[<>]=?|=|)(?P<number>[0-9]{1,12}(\.[0-9]+|,[0-9]{1,2})?)(?P<unit>ms|s|min|h|d|)")
+"""A saved search must mean the same in every region, so a comma only counts where it can't separate thousands."""
 _SIGNS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
 _UNIT_SECONDS = {"ms": 0.001, "s": 1, "min": 60, "h": 3_600, "d": 86_400}
 _VLAN = re.compile(r"[0-9]{1,4}")
@@ -35,7 +36,7 @@ def fits_fact(view: ClusterView, vm: VirtualMachine, field: str, wanted: str) ->
         return value.text.casefold().startswith(wanted)  # The rest names the system that is only simulated.
     if fact.unit is not None and (comparison := _COMPARISON.fullmatch(wanted)):
         unit = _UNIT_SECONDS.get(comparison["unit"], fact.unit)
-        return _compares(value, comparison["sign"], float(comparison["number"]), unit)
+        return _compares(value, comparison["sign"], float(comparison["number"].replace(",", ".")), unit)
     return wanted in value.text.casefold()
 
 

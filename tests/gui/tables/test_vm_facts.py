@@ -82,6 +82,7 @@ def test_table_and_page_show_the_same(office_facts: ClusterView, name: str, expe
         *(("vlan:20", "ERP SQL"), ("VLAN 200", "WEB"), ("vlan:trunk", "SQL"), ("vlan:20 node:elm", "SQL")),
         *(("ubuntu", "WEB"), ("os:24.04", "WEB"), ("os:windows name:mail", ""), ("server", "")),
         *(("heartbeat:lost", "WEB"), ("heartbeat:unknown", "MAIL"), ("uptime:>30", "ERP"), ("uptime:<47h", "")),
+        ("checkpoints:>0,5", "FILES"),
         *(("checkpoints:>0", "FILES"), ("checkpoints:0 name:mail", ""), ("latency:<5ms", ""), ("iops:>>1e999", "")),
     ],
 )
