@@ -80,23 +80,23 @@ def run_window(argument: str | None, *, follows_this_computer: bool = False) -> 
     prepare(application)
     log = Log(waits=True)
     app = Application(application, log)
-    running = contextlib.ExitStack()
-    app.window.equipped.connect(lambda: running.enter_context(log.record_crashes()))
+    app.window.equipped.connect(log.record_crashes)
     if follows_this_computer:
         app.begin_with_this_computer()
     else:
         app.open_first(argument)
     app.window.show()
     previous_handlers = {number: signal.signal(number, app.end) for number in (signal.SIGINT, signal.SIGTERM)}
-    with running:
+    with contextlib.ExitStack() as running:
         # The window comes first. A signal before then is handled when this timer fires.
         later = timer("after the start", app, log.open_file, _AFTER_START_MS)
+        later.timeout.connect(log.record_crashes)  # On a slow computer, the window isn't equipped by then.
         later.timeout.connect(lambda: running.enter_context(_woken_by_signals()))
         later.timeout.connect(app.offer_crash_report)
         later.start()
         running.callback(later.stop)
         code = application.exec()
-        app.close()
+    app.close()
     log.close()
     for number, handler in previous_handlers.items():
         signal.signal(number, handler)

@@ -28,7 +28,7 @@ _COM_ERROR = re.compile(r"Windows fatal exception: code 0x8(?!000000)")
 def record_crashes(folder: Path) -> Iterator[None]:
     """Write the stack of a crash into a folder. If that isn't writable, the program runs without a record."""
     with contextlib.ExitStack() as cleanup:
-        # With `python -X faulthandler`, the stack is wanted in the terminal.
+        # An earlier call keeps its file, and `python -X faulthandler` keeps the terminal.
         if not faulthandler.is_enabled():
             with contextlib.suppress(OSError):
                 _start_recording(folder, cleanup)

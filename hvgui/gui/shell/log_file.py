@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from collections import deque
 from collections.abc import Callable
-from contextlib import AbstractContextManager
+from contextlib import ExitStack
 from functools import cached_property
 from pathlib import Path
 
@@ -32,6 +32,7 @@ class Log:
     def __init__(self, folder: Path | None = None, *, waits: bool = False) -> None:
         """`waits`: keep the lines in memory until `open_file` or the first warning, so that the window comes first."""
         self._folder = folder
+        self._crash_recording = ExitStack()
         self._recent = _RecentLines()
         self._file = _LazyLogFile(lambda: self.path)
         self._handlers = (self._recent, self._file)
@@ -48,11 +49,11 @@ class Log:
         """Write the lines so far to the file, and further ones as they come."""
         self._file.open()
 
-    def record_crashes(self) -> AbstractContextManager[None]:
-        """Return a context in which a crash of the process leaves its stack beside the log."""
+    def record_crashes(self) -> None:
+        """Let a crash of the process leave its stack beside the log, until `close`. Further calls have no effect."""
         from hvgui.gui.shell import crash_recorder  # noqa: PLC0415  not before the first paint
 
-        return crash_recorder.record_crashes(self.path.parent)
+        self._crash_recording.enter_context(crash_recorder.record_crashes(self.path.parent))
 
     def collect_crashes(self) -> list[str]:
         """Move the stacks of earlier crashes into the log, and return them."""
@@ -80,6 +81,7 @@ class Log:
 
     def close(self) -> None:
         """Stop writing."""
+        self._crash_recording.close()
         _root_log.setLevel(self._level)
         for handler in self._handlers:
             _root_log.removeHandler(handler)
