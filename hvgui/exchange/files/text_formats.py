@@ -5,10 +5,10 @@ from __future__ import annotations
 import re
 
 _LEADING_COMMENTS = re.compile(r"(?:\s+|(?://|#)[^\n]*|/\*.*?\*/)*", re.DOTALL)
-_JSON_OPENING = re.compile(r'(?:\[\s*)*+(?:\{\s*["}]|(?:\{\s*)?(?://|/\*|#\s))')
+_JSON_OPENING = re.compile(r'(?:\[\s*)*+(?:\{\s*["}]|(?:\{\s*)?(?://|/\*|(?<=\s)#\s))')
 _JSON_STRING = re.compile(r'"(?:[^"\\\n]++|\\.)*+"?')
 _JSON_COMMENT = re.compile(r"(?<![^\s,{}\[\]])(?://|/\*|#\s)")
-_SETTING = re.compile(r"\s*(?:[\w./-]+:(?:\s|$)|- |---|\[[\w:-]+\]\s*$)")
+_SETTING = re.compile(r"\s*(?:(?:- )?[\w./-]+:(?:\s|$)|- \S+$|- \{|---|\[[\w:-]+\]\s*$)")
 _PROXMOX_KEY = re.compile(r"^(?:ostype|scsihw|smbios1|vmgenid|rootfs|(?:net|scsi|virtio|sata|ide)\d+): ", re.MULTILINE)
 _SCRIPT_START = re.compile(
     r"@echo off|\[CmdletBinding\(|param\s*\(|function [\w-]+\s*[({]|\$[\w:]+\s*=|(?:Import-Module|Set-StrictMode) ",
