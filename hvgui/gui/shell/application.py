@@ -467,14 +467,14 @@ class Application(QObject):
         from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
         self.errors.traces.extend(crashes)
-        # A notice would disappear as soon as a lab opens.
+        # The offer is made only once, so it is no notice, which the next one would replace.
         QuestionDialog(
             self.window,
             tr("hvgui closed unexpectedly. Do you want to see the problem report?"),
             name="earlier crash",
             verb=tr("Show report"),
             title=tr("Problem report"),
-            note=tr("The report shows when and where hvgui crashed. The log keeps that too. Nothing is sent."),
+            note=tr("The details of the crash are also in the log. Nothing is sent."),
             on_accept=self.show_report,
         ).open()
 
