@@ -113,6 +113,7 @@ class TypedNumber(QObject):
         return super().eventFilter(watched, event)
 
     def _on_text_edited(self) -> None:
+        QToolTip.hideText()  # A hint was about the previous text.
         if not self._pause.isActive():
             _application().installEventFilter(self)
         self._pause.start()

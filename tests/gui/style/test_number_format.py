@@ -113,6 +113,10 @@ def test_enter_on_an_unclear_number_says_why_and_keeps_the_dialog_open(qtbot: Qt
     assert (QToolTip.text(), dialog.isVisible()) == (sentence, True)
     field.control.interpretText()
     assert field.value == 7
+    field.control.selectAll()
+    qtbot.keyClicks(field.control, "1.000.000")
+    qtbot.keyClick(field.control, Qt.Key.Key_Return)
+    assert dialog.isVisible(), "above the maximum"
     QToolTip.hideText()
 
 

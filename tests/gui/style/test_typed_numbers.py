@@ -66,9 +66,9 @@ def test_invalid_input_gives_a_clear_error(qtbot: QtBot, form: Form) -> None:
     qtbot.keyClicks(form.number, "8")
     qtbot.waitUntil(lambda: QToolTip.text() == "Enter a number from 32 MB to 65,536 MB.")
     assert form.said == []
-    QToolTip.hideText()
+    qtbot.keyClicks(form.number, "1")
     qtbot.waitUntil(lambda: not QToolTip.isVisible())
-    qtbot.keyClicks(form.number, "1920")
+    qtbot.keyClicks(form.number, "920")
     assert QToolTip.text() == "Enter a number from 32 MB to 65,536 MB."
 
 

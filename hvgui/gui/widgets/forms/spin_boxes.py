@@ -77,15 +77,22 @@ def _state(box: QSpinBox | QDoubleSpinBox, typed: str, validate: Callable[[str, 
     except UnclearNumberError:
         return QValidator.State.Intermediate
     state, _, _ = validate(text, 0)
-    if state is QValidator.State.Invalid and ("," in typed or "." in typed):
+    if state is QValidator.State.Invalid and _has_mark(typed):
         # Qt would ignore the key. `,5` would then be 5, and `1,500` above the maximum would stay `1,50`.
         return QValidator.State.Intermediate
     return state
 
 
+def _has_mark(typed: str) -> bool:
+    return "," in typed or "." in typed
+
+
 def _refuses_enter(box: QSpinBox | QDoubleSpinBox, event: QKeyEvent) -> bool:
-    """Return whether a key is Enter on an unclear number. Qt would accept the dialog with the previous value."""
-    return event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and _explain_if_unclear(box)
+    """Return whether a key is Enter on an unusable number. Qt would accept the dialog with the previous value."""
+    if event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+        return False
+    is_out_of_range = _has_mark(box.text()) and not box.hasAcceptableInput()  # `TypedNumber` shows the range.
+    return _explain_if_unclear(box) or is_out_of_range
 
 
 def _explain_if_unclear(box: QSpinBox | QDoubleSpinBox) -> bool:
