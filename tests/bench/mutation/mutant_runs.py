@@ -14,6 +14,7 @@ import signal
 import sys
 import textwrap
 import threading
+import tomllib
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import partial
 from pathlib import Path
@@ -183,8 +184,12 @@ class QuickTests:
 
 def with_quick_tests(tests: Iterable[str], work: Callable[[QuickTests], None]) -> int:
     """Collect the tests in these files and folders, and call `work`. Return 0, or the exit code of pytest."""
-    sys.path.insert(0, str(TOP))  # Before an hvgui that is installed from elsewhere.
+    settings = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))["tool"]["pytest"]["ini_options"]
+    # They come before an hvgui that is installed from elsewhere.
+    sys.path[:0] = [str(TOP / folder) for folder in settings["pythonpath"]]
     os.environ.update(PYTEST_DISABLE_PLUGIN_AUTOLOAD="1", OPENBLAS_NUM_THREADS="1")
     options = ["-c", os.devnull, "--rootdir", str(TOP), "--noconftest", "--import-mode=importlib", "--assert=plain"]
     options += ["-s", "-W", "error", "-p", "no:cacheprovider", "-qq", "-p", "no:logging"]
+    # The suite's marks are registered by its plugins, which aren't loaded here.
+    options += ["-W", "ignore::pytest.PytestUnknownMarkWarning"]
     return pytest.main([*options, *(str(TOP / path) for path in tests)], [QuickTests(work)])

@@ -74,7 +74,9 @@ SUBJECTS = {
     ),
     "gate": Subject(
         tuple(f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "outdating", "cautions")),
-        ("tests/real_cluster/steps/test_gate.py", "tests/real_cluster/steps/test_allowed.py"),
+        tuple(
+            f"tests/real_cluster/steps/test_{name}.py" for name in ("gate", "allowed", "rows", "news_before_sending")
+        ),
         # Each test of the gate reads a cluster and makes a forecast.
         max_calls=10 * MAX_CALLS,
     ),

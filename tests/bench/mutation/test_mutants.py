@@ -19,7 +19,8 @@ bodies = ["return bool(self.nodes)", "return bool(self.drives or self.nodes)"]
 mutants = [Mutant(path, "PoolOutage.__bool__", f"def __bool__(self): {body}", range(70)) for body in bodies]
 mutants.append(Mutant(path, "health", "def health(cluster): return 'unreached'", range(1)))
 work = lambda quick: print(*(mutant.source for mutant in quick.survivors(mutants, tests)), sep="\\n")
-raise SystemExit(with_quick_tests(tests, work))
+# This file is only collected. It needs the suite's marks and import paths.
+raise SystemExit(with_quick_tests([*tests, "tests/requests/conditions/test_memory_conditions.py"], work))
 """
 
 
