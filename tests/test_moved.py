@@ -17,10 +17,9 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.records.balancing import LoadWatch, WatchMode
 from hvgui.cluster.records.storage import PartitionStyle
-from hvgui.compatibility.deprecation import OldMember
 from hvgui.compatibility.moved import old_modules, old_names
 from hvgui.compatibility.old_calls import CALLS, SAME_NAMES, VALUES
-from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS, OLD_MEMBERS, REMOVED_METHODS
+from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS, OLD_MEMBERS, REMOVED_METHODS, OldMember
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.vhd.vhd_format import VhdType
@@ -75,7 +74,7 @@ print(*sorted(name.rpartition(".")[2] for name in sys.modules if name.startswith
 @pytest.mark.thorough
 def test_program_that_uses_nothing_old_meets_no_adapter_and_no_warning() -> None:
     loaded = run_program(NEW_PROGRAM, "-W", "error").stdout
-    assert loaded.split() == ["deprecation", "hook", "old_fields", "renamed"]
+    assert loaded.split() == ["hook", "old_fields", "renamed"]
 
 
 @pytest.mark.parametrize("path", sorted({key.partition(":")[0] for key in CHANGED}))

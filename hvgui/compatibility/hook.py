@@ -14,8 +14,15 @@ from importlib.machinery import BuiltinImporter, FrozenImporter, ModuleSpec
 from types import FrameType, ModuleType
 from typing import TYPE_CHECKING, Any, cast
 
-from hvgui.compatibility.deprecation import OldMember, package_of, warn_of
-from hvgui.compatibility.renamed import OLD_FIELDS, OLD_KEYWORDS, OLD_MEMBERS, REMOVED_METHODS
+from hvgui.compatibility.renamed import (
+    OLD_FIELDS,
+    OLD_KEYWORDS,
+    OLD_MEMBERS,
+    REMOVED_METHODS,
+    OldMember,
+    package_of,
+    warn_of,
+)
 
 if TYPE_CHECKING:
     from importlib.abc import Loader

@@ -15,10 +15,9 @@ from functools import cache, wraps
 from types import FunctionType, ModuleType
 from typing import Any, cast
 
-from hvgui.compatibility.deprecation import warn_of
 from hvgui.compatibility.hook import paths_in
 from hvgui.compatibility.old_calls import CALLS, SAME_NAMES, VALUES, SameName
-from hvgui.compatibility.renamed import OLD_KEYWORDS
+from hvgui.compatibility.renamed import OLD_KEYWORDS, warn_of
 from hvgui.shipped import shipped_file
 
 _NOT_FOUND = object()

@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from hvgui.compatibility.deprecation import OldMember
+from hvgui.compatibility.renamed import OldMember
 
 
 class TakesOldFields(msgspec.StructMeta):

@@ -17,7 +17,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.values.units import MIB, one_line
-from hvgui.compatibility.deprecation import warn_of
+from hvgui.compatibility.renamed import warn_of
 from hvgui.exchange.files import sparse_files
 from hvgui.exchange.vhd import vhd_format, vhdx_format
 from hvgui.exchange.vhd.errors import VhdError
