@@ -1,4 +1,7 @@
-"""PowerShell leaves the program as a script, or through `exchange/runbook/pasting.py`. These tests find other ways."""
+"""PowerShell leaves the program as a script, or through `exchange/runbook/clipboard_script.py`.
+
+These tests find other ways.
+"""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.file.opening import last_saved_world, write_new_lab
-from hvgui.lab.importing.finishing import ABOUT_RECORDING
+from hvgui.lab.importing.post_import import ABOUT_RECORDING
 from hvgui.lab.messages.errors import LabError
 
 

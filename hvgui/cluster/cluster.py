@@ -230,7 +230,10 @@ class Cluster:
         self.remembered: dict[Hashable, Any] = {}
         """The results of functions that are marked with `remembered`."""
         self.replayed_generation: int | None = None
-        """The earlier engine whose commands are being replayed: see `rules/earlier_rules.py`. It's never saved."""
+        """The earlier engine whose commands are being replayed: see `rules/legacy_engine_rules.py`.
+
+        It's never saved.
+        """
         self.connections: dict[NodeId, frozenset[tuple[NetworkId, int]]] = {}
         """What `connectivity` has found out about the links of each node. Nodes change far more often than these."""
         # Revision counters, by which a cache notices that it is stale. Each increases whenever this may have changed:

@@ -269,13 +269,15 @@ def _no_dates() -> Any:
 
 def _best_vm_table(tables: Any) -> Any:
     candidates = (tables.table(name, now("exchange.tables.headings:known_headings")()) for name in tables.names)
-    return now("exchange.tables.any_table:best_of")(tables.title, [table for table in candidates if table is not None])
+    return now("exchange.tables.generic_table:best_of")(
+        tables.title, [table for table in candidates if table is not None]
+    )
 
 
 def _read_any_table(title: str, table: Any, columns: Any, answers: Any = None, limit: Any = None) -> Any:
-    now("exchange.tables.any_table:load_rows")(title, table, columns, limit)
+    now("exchange.tables.generic_table:load_rows")(title, table, columns, limit)
     questions = now("exchange.tables.questions:TableQuestions")(answers)
-    listed = now("exchange.tables.any_table:read_rows")(title, table, columns, questions)
+    listed = now("exchange.tables.generic_table:read_rows")(title, table, columns, questions)
     vms = now("exchange.tables.questions:with_missing_values")(listed.vms, questions)
     return _replace(listed, vms=vms, questions=questions.asked)
 
@@ -401,8 +403,8 @@ CALLS: dict[str, Callable[..., Any]] = {
         world, "engine.cluster_service.heartbeats:SilenceDue", since_ns
     ),
     "engine.physics.balloon:heard_over": lambda average, before, demand, assigned: now(
-        "engine.shortcuts.many_seconds_of_memory:averaged"
-    )(average, demand, now("engine.shortcuts.many_seconds_of_memory:counts_at_once")(before, demand, assigned)),
+        "engine.shortcuts.batched_balloon:averaged"
+    )(average, demand, now("engine.shortcuts.batched_balloon:counts_at_once")(before, demand, assigned)),
     "engine.procedures.handovers:lun_due": lambda world, lun_id: _handle(
         world, "engine.storage.coordinators:LunDue", lun_id, 0
     ),

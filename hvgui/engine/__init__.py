@@ -15,8 +15,9 @@ The layers, from the bottom up. Each uses only those before it:
 - `shortcuts`: the caches that carry results from one second to the next. The layers below it are the model.
 - `run` and `new_world`, and then `saving`.
 
-To follow a request: `run.apply` -> `procedures/dispatch` -> its handler in `procedures/<subject>` -> `state/register`
-(keeps records, columns and streams consistent) -> `run.advance_to` (the agenda and the flows advance it) -> the sink.
+To follow a request: `run.apply` -> `procedures/dispatch` -> its handler in `procedures/<subject>` ->
+`state/record_updates` (keeps records, columns and streams consistent) -> `run.advance_to` (the agenda and the flows
+advance it) -> the sink.
 
 Event codes, whose meaning never changes
 ----------------------------------------

@@ -13,7 +13,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.requests.core.powershell import on_node
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by
 from hvgui.requests.core.request import Request, no_such_vm, node_name
-from hvgui.requests.findings.join import with_findings
+from hvgui.requests.findings.request_warnings import with_findings
 
 
 class JoinedRequest(Request, frozen=True):

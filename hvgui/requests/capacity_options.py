@@ -10,8 +10,8 @@ import msgspec
 from hvgui.cluster.results.capacity import CapacityResource, CoreLicenses, LimitedBy, NewVmSize, Runway, VmRoom
 from hvgui.cluster.results.maintenance_plan import format_minutes
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.requests.core.request import Request
 
 OPTION_HEADINGS = ("Option", "Lasts until", "Limited by", "Room for VMs", "Patch night", "Core licenses")

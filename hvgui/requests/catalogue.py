@@ -15,7 +15,7 @@ import hvgui.requests.failover.quorum
 import hvgui.requests.failover.repairs
 import hvgui.requests.failover.resiliency
 import hvgui.requests.health.risks
-import hvgui.requests.migration.corrections
+import hvgui.requests.migration.correct_migration_time
 import hvgui.requests.migration.live_migration
 import hvgui.requests.migration.quick_migration
 import hvgui.requests.migration.settings
@@ -23,7 +23,7 @@ import hvgui.requests.migration.storage_migration
 import hvgui.requests.network.adapters
 import hvgui.requests.network.cluster_networks
 import hvgui.requests.network.switches
-import hvgui.requests.nodes.corrections
+import hvgui.requests.nodes.correct_hardware
 import hvgui.requests.nodes.failures
 import hvgui.requests.nodes.maintenance
 import hvgui.requests.nodes.membership
@@ -32,7 +32,7 @@ import hvgui.requests.nodes.random_failures
 import hvgui.requests.nodes.servers
 import hvgui.requests.nodes.servicing
 import hvgui.requests.nodes.shutdown
-import hvgui.requests.storage.corrections
+import hvgui.requests.storage.correct_speed_and_space
 import hvgui.requests.storage.disks
 import hvgui.requests.storage.expand_disk
 import hvgui.requests.storage.extend_volume
@@ -40,7 +40,7 @@ import hvgui.requests.storage.guest_disks
 import hvgui.requests.storage.pool
 import hvgui.requests.storage.sans
 import hvgui.requests.storage.shared_volumes
-import hvgui.requests.vms.corrections
+import hvgui.requests.vms.correct_size_and_writes
 import hvgui.requests.vms.create_and_delete
 import hvgui.requests.vms.gpus
 import hvgui.requests.vms.import_and_clone

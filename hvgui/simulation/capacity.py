@@ -25,9 +25,9 @@ from hvgui.cluster.results.capacity import (
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.calendar import YEAR_DAYS
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.reports.capacity_report import capacity_html
 from hvgui.lab.batch.earlier_reading import add_earlier

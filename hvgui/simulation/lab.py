@@ -32,7 +32,7 @@ from hvgui.cluster.values.units import format_bytes, format_clock, in_seconds, n
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
-from hvgui.exchange.building.fitting import with_sizes_that_fit
+from hvgui.exchange.building.default_sizes import with_sizes_that_fit
 from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.exchange.files.sqlite_files import is_recording

@@ -24,13 +24,13 @@ from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     MaintenanceChoices,
     MaintenanceForecast,
     NightFinding,
     NightStep,
     NodeNight,
     NodeResult,
-    WayOut,
     format_minutes,
 )
 from hvgui.cluster.results.night_comparison import NightComparison
@@ -490,13 +490,13 @@ class LabMaintenancePlan:
     def _health(self) -> tuple[HealthFinding, ...]:
         return first_look(self.cluster, self._world.now_ns).findings
 
-    def _way(self, way: WayOut) -> LabWayOut:
+    def _way(self, way: Alternative) -> LabWayOut:
         return LabWayOut(way.label, way.effect, options_of(self.cluster, self._world.now_ns, way.choices), way.choices)
 
     def apply(self, way: LabWayOut | LabShortcut) -> LabMaintenancePlan:
         """Return the plan with a way out or a shortcut. Neither this plan nor the lab changes."""
         way_out = way.way if isinstance(way, LabShortcut) else way
-        if not isinstance(way_out, LabWayOut | WayOut):
+        if not isinstance(way_out, LabWayOut | Alternative):
             raise wrong_argument("way", way, "one of the plan's `shortcuts`, or of a finding's `ways_out`")
         choices = way_out.choices
         return LabMaintenancePlan(self._world, choices, self._work, self.real_night)

@@ -14,7 +14,7 @@ os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.commands.opens import built
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from hvgui.lab.health.planned_lab import preview_lab
 from tests.bench.measuring import say, sized

@@ -37,7 +37,7 @@ from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.source import ReadingOrigin, SourceMessage
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

@@ -40,7 +40,7 @@ from tests.bench.measuring import say
 from tests.bench.window_speed import Opened
 
 try:
-    from hvgui.gui.commands.opens import is_assembling
+    from hvgui.gui.commands.lazy_dialogs import is_assembling
 except ImportError:  # Earlier versions build a dialog at once.
     is_assembling = bool
 

@@ -24,7 +24,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import built
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
 from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.model.bridge import Bridge

@@ -19,7 +19,7 @@ from PySide6.QtCore import QCoreApplication, QEvent
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.commands.opens import built
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.storage.move_storage.dialog import move_vms_off
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.lab.running.session import Session

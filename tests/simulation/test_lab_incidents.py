@@ -15,7 +15,7 @@ from hvgui.cluster.results.evidence_text import quiet_rating
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.writing import inventory_of, write_inventory
 from hvgui.lab.health.check import first_look
-from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.lab.importing.reimport import with_lab_settings
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

@@ -10,7 +10,7 @@ import pytest
 from hvgui import Lab, RefusedError
 from hvgui.cli import main
 from hvgui.cluster.results.rating import Rating
-from hvgui.exchange.runbook.pasting import copied_requests
+from hvgui.exchange.runbook.clipboard_script import copied_requests
 from hvgui.requests.core.problems import NOT_SIMULATED
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.simulation.named_requests import requests_named

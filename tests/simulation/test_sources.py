@@ -16,7 +16,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.knowledge.corrections import memory_writes
+from hvgui.cluster.rules.knowledge.corrected_records import memory_writes
 from hvgui.cluster.rules.knowledge.source_table import source_counts
 from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.cluster.rules.release_change import on_release
@@ -25,8 +25,8 @@ from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent
 from hvgui.lab.importing.inventory import import_inventory
-from hvgui.lab.importing.read_again import with_lab_settings
-from hvgui.requests.nodes.corrections import CorrectNodeMemory
+from hvgui.lab.importing.reimport import with_lab_settings
+from hvgui.requests.nodes.correct_hardware import CorrectNodeMemory
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.inventories.measured_inventory import measured_inventory, saved

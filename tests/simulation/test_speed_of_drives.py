@@ -11,7 +11,7 @@ from hvgui import Lab
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.units import GIB
-from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.lab.importing.reimport import with_lab_settings
 from tests.harness.inventories.one_host import half_read, host_file, server
 from tests.harness.inventories.places_with_space import inventory_with, lab_from
 

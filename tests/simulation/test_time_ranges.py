@@ -13,12 +13,12 @@ from hvgui.cluster.records.tasks import Guess, TaskKind, TaskState
 from hvgui.cluster.results.maintenance_plan import FindingKind
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
-from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.exchange.recording.events import JobOutcome
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.health.check import first_look
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.importing.measured_copies import with_measured_copies
-from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.lab.importing.reimport import with_lab_settings
 from hvgui.requests.health.report import HealthFix
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage

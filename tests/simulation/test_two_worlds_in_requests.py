@@ -14,7 +14,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.runbook.pasting import copied_requests
+from hvgui.exchange.runbook.clipboard_script import copied_requests
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.core.problems import blockers

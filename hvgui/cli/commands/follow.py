@@ -221,7 +221,7 @@ class _Following:
 
     def _on_update(self, update: Update) -> None:
         """Format a reading and queue it for printing. Called in the session's thread."""
-        from hvgui.real_cluster.following.printed import event_lines, first_lines, reading_for_programs
+        from hvgui.real_cluster.following.console_output import event_lines, first_lines, reading_for_programs
 
         follower = self._session.follower
         status = self._session.following

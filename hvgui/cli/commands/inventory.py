@@ -37,7 +37,7 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError, Othe
 from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, is_json_list_of_vms, kind_of, recognize_file
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.importing.ongoing_failure import NodeFate
-from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.lab.importing.reimport import with_lab_settings
 from hvgui.requests.verdicts.assessment import assess
 
 _SEVERITY_LABELS = {Level.ERROR: "left out", Level.WARNING: "to check", Level.INFORMATION: "assumed"}

@@ -18,7 +18,7 @@ from hvgui.cluster.records.storage import FileSystem
 from hvgui.cluster.records.storage_pool import Media, Resiliency
 from hvgui.cluster.rules.storage.pool_capacity import usable_bytes, usual_resiliency
 from hvgui.cluster.values.units import format_bytes, parse_bytes, parse_drive_bytes, parse_duration, parse_rate
-from hvgui.exchange.building.fitting import with_sizes_that_fit
+from hvgui.exchange.building.default_sizes import with_sizes_that_fit
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.exchange.building.lab_plan import (
     ARTICLE,

@@ -34,7 +34,7 @@ from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_clock, 
 from hvgui.lab.batch.rehearsal import Rehearsal
 from hvgui.lab.batch.rehearsal import rehearse as run_rehearsal
 from hvgui.lab.batch.request_outcome import DONE, REFUSED, RequestOutcome, vm_locations_text
-from hvgui.lab.file.drafts import atomic_lab_write
+from hvgui.lab.file.temporary_files import atomic_lab_write
 from hvgui.lab.forecasts.comparisons import compared_releases
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.messages.errors import LabError

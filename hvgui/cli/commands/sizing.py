@@ -17,9 +17,9 @@ from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes, parse_bytes, parse_drive_bytes
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.tables.free_memory import out_of_memory_as_sentence
 from hvgui.exchange.tables.headings import ColumnMeaning
 from hvgui.exchange.tables.opening import OpenedTable, open_table
+from hvgui.exchange.tables.out_of_memory import out_of_memory_as_sentence
 from hvgui.exchange.tables.questions import OpenQuestionError
 from hvgui.exchange.tables.sheets import READ, UNUSED, sheet_subject
 from hvgui.exchange.tables.sized_lab import SizedLab, build_sized_lab

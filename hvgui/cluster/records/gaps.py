@@ -75,7 +75,7 @@ class Topic(enum.Enum):
     ARCHITECTURES = "architectures"
     INSTALLATION_OPTIONS = "installation options"
     NODE_CONDITION = "node condition"
-    """Before 0.8, one topic for a node's restarts, clock, firmware and more: see `earlier_records.py`."""
+    """Before 0.8, one topic for a node's restarts, clock, firmware and more: see `legacy_records.py`."""
     NODE_FAULT = "node fault"
     """Whether VMs can run on a node despite a fault that isn't simulated."""
     CLUSTER_CONDITION = "cluster condition"
@@ -383,7 +383,7 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class Check(enum.Enum):
-    """How labs before 0.8 noted what Health could check. `earlier_records.py` translates each into its topic."""
+    """How labs before 0.8 noted what Health could check. `legacy_records.py` translates each into its topic."""
 
     RESTARTS = "pending restarts"
     SERVICES = "services"
@@ -493,7 +493,7 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     has_no_made_up_paths: bool = False
     """False: the cluster wasn't read, or by a version before 0.8. See `rules/storage/new_files.py`."""
     is_by_object: bool = False
-    """False: the cluster wasn't imported, or by a version before 0.8. See `rules/knowledge/earlier_records.py`."""
+    """False: the cluster wasn't imported, or by a version before 0.8. See `rules/knowledge/legacy_records.py`."""
     offline_volumes: tuple[VolumeId, ...] = ()
     """The volumes that were read as offline. The lab lacks the cause, so it can always bring them online."""
     failed_links: tuple[tuple[NodeId, NetworkId], ...] = ()

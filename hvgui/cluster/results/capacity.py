@@ -19,9 +19,9 @@ from hvgui.cluster.results.use_trend import UseTrend
 from hvgui.cluster.results.verdict import (
     StatedVerdict,
 )
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.calendar import MONTH_DAYS, YEAR_DAYS, format_date, format_month
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.portable_math import expm1, log1p
 from hvgui.cluster.values.units import format_bytes
 

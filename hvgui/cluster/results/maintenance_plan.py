@@ -1,8 +1,8 @@
 """A maintenance plan: what the user chooses, and the forecast of how it goes.
 
 Begin with `MaintenanceChoices` and `MaintenanceForecast`. A "night" is one simulated run of the plan, from the first
-drain until the last node is back. A "way out" is a changed set of choices that avoids a finding, and a "shortcut" is
-one that saves time.
+drain until the last node is back. An "alternative" is a changed set of choices that avoids a finding, and a "shortcut"
+is one that saves time.
 
 `hvgui.lab.maintenance` makes the forecast. The window, the report and the command line all show these records, and
 have no limits or sentences of their own. Moments are nanoseconds on the lab's clock.
@@ -23,9 +23,9 @@ from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text, format_time_range
 from hvgui.cluster.results.verdict import Answer
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.calendar import MINUTE_NS, Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 
 RUNS = 20
@@ -102,8 +102,8 @@ class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unkno
         return msgspec.structs.replace(self, stays_down=(), also_fails=())
 
 
-class WayOut(msgspec.Struct, frozen=True):
-    """Other choices to plan with, which remove a finding or shorten the night."""
+class Alternative(msgspec.Struct, frozen=True):
+    """Other choices to plan with, which remove a finding or shorten the night. The API lists them as `ways_out`."""
 
     label: str
     """For a button: `Leave out HCI03`."""
@@ -369,7 +369,7 @@ class NightFinding(msgspec.Struct, frozen=True):
     """BAD: the plan can't work. IN_PROGRESS: only information."""
     text: str
     """Whole sentences, as plain text."""
-    ways_out: tuple[WayOut, ...] = ()
+    ways_out: tuple[Alternative, ...] = ()
     """The best first."""
     nodes: tuple[NodeId, ...] = ()
     vms: tuple[VmId, ...] = ()
@@ -383,13 +383,13 @@ class NightFinding(msgspec.Struct, frozen=True):
     gap: FactGap | None = None
     """The fact that wasn't read, if it's about one."""
 
-    def offering(self, ways_out: Sequence[WayOut], plan: MaintenanceChoices) -> NightFinding:
-        """Return the finding with these ways out. Those that skip a node come last, since the cause remains."""
+    def offering(self, ways_out: Sequence[Alternative], plan: MaintenanceChoices) -> NightFinding:
+        """Return the finding with these alternatives. Those that skip a node come last, since the cause remains."""
         ways = sorted(ways_out, key=lambda way: not way.keeps_all_nodes_of(plan))
         return msgspec.structs.replace(self, ways_out=tuple(ways))
 
     def advised(self) -> NightFinding:
-        """Return the finding with its advice appended to the text, for a cause that no way out removes."""
+        """Return the finding with its advice appended to the text, for a cause that no alternative removes."""
         return msgspec.structs.replace(self, text=f"{self.text} {self.advice}".rstrip(), advice="")
 
 
@@ -397,7 +397,7 @@ class Shortcut(msgspec.Struct, frozen=True):
     """Other choices that were tried, and make the night shorter."""
 
     text: str
-    way: WayOut
+    way: Alternative
     saved_seconds: float
     """In whole minutes: the difference between the two ends as a clock shows them."""
 

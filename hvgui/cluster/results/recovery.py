@@ -8,7 +8,7 @@ from hvgui.cluster.results.incident import StateSpan
 from hvgui.cluster.values.ids import NodeId, VmId
 
 
-class ComingCourse(msgspec.Struct, frozen=True):
+class ForecastStates(msgspec.Struct, frozen=True):
     """The coming states of a VM or a node. If the last one ends, it's up afterward."""
 
     spans: tuple[StateSpan, ...]
@@ -19,8 +19,8 @@ class ComingCourse(msgspec.Struct, frozen=True):
 class RecoveryForecast(msgspec.Struct, frozen=True):
     """How an incident continues. It omits VMs whose fate is open at its end, and nodes that stay up."""
 
-    vms: dict[VmId, ComingCourse] = {}
-    nodes: dict[NodeId, ComingCourse] = {}
+    vms: dict[VmId, ForecastStates] = {}
+    nodes: dict[NodeId, ForecastStates] = {}
 
 
 NO_RECOVERY_FORECAST = RecoveryForecast()

@@ -8,8 +8,8 @@ import msgspec
 
 from hvgui.cluster.records.storage import NodeDriveKey
 from hvgui.cluster.records.tasks import Guess
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import SanId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 
 LONG_BLACKOUT_SECONDS = 2.0

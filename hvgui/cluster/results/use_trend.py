@@ -1,7 +1,7 @@
 """The trend in the use of a resource: its most likely growth, and the slowest and fastest that fit its history.
 
 `UseTrend` is a straight line, unless the history shows one of three other shapes: growth that speeds up (`UseCurve`),
-a sawtooth (`UseTeeth`), or a sudden recent rise (`UseRise`).
+a sawtooth (`UseSawtooth`), or a sudden recent rise (`UseRise`).
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class UseCurve(msgspec.Struct, frozen=True, gc=False):
         return log1p(max(0.0, free) * self.share_per_day / self.per_day) / self.share_per_day
 
 
-class UseTeeth(msgspec.Struct, frozen=True, gc=False):
+class UseSawtooth(msgspec.Struct, frozen=True, gc=False):
     """A sawtooth: use that climbs, and is cleaned up again and again. Its trend is that of the peaks."""
 
     per_day: float
@@ -78,7 +78,7 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
     """What may come on top of the fastest line at any time: the next step, or the next peak."""
     curve: UseCurve | None = None
     """The steepest curve that the range covers."""
-    teeth: UseTeeth | None = None
+    teeth: UseSawtooth | None = None
     rise: UseRise | None = None
     speedup: UseCurve | None = None
     """The most likely course, if that isn't a straight line."""
@@ -127,7 +127,7 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
             **{name: getattr(self, name) * factor for name in names},
             curve=replace(curve, per_day=curve.per_day * factor) if curve and factor else None,
             speedup=replace(speedup, per_day=speedup.per_day * factor) if speedup and factor else None,
-            teeth=teeth and UseTeeth(teeth.per_day * factor, teeth.below_peaks * factor),
+            teeth=teeth and UseSawtooth(teeth.per_day * factor, teeth.below_peaks * factor),
             rise=rise and replace(rise, per_day=rise.per_day * factor),
         )
 

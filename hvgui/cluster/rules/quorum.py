@@ -20,7 +20,7 @@ from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally, dyn
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.connectivity import Side, has_network, is_alive, sides
-from hvgui.cluster.rules.storage.own_shares import is_share_on_any_node, node_with_share, without_domain
+from hvgui.cluster.rules.storage.self_hosted_shares import is_share_on_any_node, node_with_share, without_domain
 from hvgui.cluster.rules.storage.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId
 

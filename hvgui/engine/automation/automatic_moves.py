@@ -32,7 +32,7 @@ from hvgui.engine.cluster_service.storage_site_timer import (
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.failover import affinity
 from hvgui.engine.procedures.migration.live_migration import make_optional
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_networks, about_places
 from hvgui.requests.checks.migration_checks import free_places
@@ -170,12 +170,12 @@ def move_to_storage_site(world: World, entry: FollowDue) -> None:
     """Migrate the VM if a node of that site can host it. Otherwise it stays until one accepts VMs again."""
     vm = world.cluster.vms[entry.vm]
     if not is_away_from_storage(world, vm.id):
-        register.keep_vm(world, replace(vm, follows_storage_ns=None))
+        record_updates.keep_vm(world, replace(vm, follows_storage_ns=None))
         return
     site = storage_site(world.cluster, vm)
     choice = _choose_migration(world, vm, site)
     if choice is NoMigration.CANT_LEAVE:
-        register.keep_vm(world, replace(vm, follows_storage_ns=WAITS_FOR_NODE))
+        record_updates.keep_vm(world, replace(vm, follows_storage_ns=WAITS_FOR_NODE))
         return
     if choice is not NoMigration.WAIT:
         text = f"{vm.name} is being moved to {world.cluster.nodes[choice.to].name} because its storage is in {site}"

@@ -49,7 +49,7 @@ from hvgui.engine.cluster_service import offline_vms
 from hvgui.engine.cluster_service.preemption import save_until_hosted
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.nodes.membership import stop_cleanly
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.in_progress import Drain, DrainKind
 from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.drain_checks import is_saved_by_drains, still_there
@@ -117,8 +117,8 @@ def _redirect_waiting_starts(world: World, node: NodeId) -> None:
             vm_name = world.cluster.vms[task.vm].name
             node_name = world.cluster.nodes[node].name
             text = f"{vm_name} will start on another node because {node_name} is being drained"
-            register.end_task(world, task.id, TaskState.CANCELLED, text)
-            register.start_again(world, task.vm)
+            record_updates.end_task(world, task.id, TaskState.CANCELLED, text)
+            record_updates.start_again(world, task.vm)
 
 
 def _start_migrations(world: World, node: NodeId) -> bool:
@@ -167,12 +167,12 @@ def _begin_migration(world: World, vm: VirtualMachine, request: Migration) -> No
     _record_tries(world, vm.owner, {vm.id: world.drains[vm.owner].tries_of(vm.id) + 1})
     drain_report.warn_of_anti_affinity(world, vm, request.to)
     leaving = (vm, *neighbours(cluster, vm))
-    homes = {member.id: register.with_temporary_owner(member, request.to).fails_back_to for member in leaving}
+    homes = {member.id: record_updates.with_temporary_owner(member, request.to).fails_back_to for member in leaving}
     dispatch.begin(world, request)
     # A migration makes a VM forget where it fails back to. But these only leave for the duration of the drain.
     for vm_id, home in homes.items():
         if cluster.vms[vm_id].fails_back_to != home:
-            register.keep_vm(world, replace(cluster.vms[vm_id], fails_back_to=home))
+            record_updates.keep_vm(world, replace(cluster.vms[vm_id], fails_back_to=home))
 
 
 def _record_tries(world: World, node: NodeId, tries: dict[VmId, int]) -> None:

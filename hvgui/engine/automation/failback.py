@@ -26,7 +26,7 @@ from hvgui.engine.cluster_service import offline_vms
 from hvgui.engine.cluster_service.failback_timer import FailbackDue, check_failback_in
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.failover import affinity
-from hvgui.engine.state import operations, register
+from hvgui.engine.state import operations, record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.in_progress import Return
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
@@ -70,7 +70,7 @@ def _try_failback(world: World, vm: VirtualMachine) -> float | None:
     if home is None or not _accepts_vms(world, home):
         return None  # The timer is set when the node accepts VMs again.
     if not _prefers(vm, home):
-        register.keep_vm(world, replace(vm, fails_back_to=None))
+        record_updates.keep_vm(world, replace(vm, fails_back_to=None))
         return None
     seconds = seconds_to_window(vm.failover, world.now_ns)
     if seconds > 0.0:
@@ -125,7 +125,7 @@ def _migrate_to_preferred_owner(world: World, vm: VirtualMachine, home: NodeId) 
 
 def _give_up(world: World, vm: VirtualMachine, home: NodeId, text: str) -> None:
     """Leave a VM where it is for good, so that it doesn't move unexpectedly hours later."""
-    register.keep_vm(world, replace(vm, fails_back_to=None))
+    record_updates.keep_vm(world, replace(vm, fails_back_to=None))
     world.log_event("failback-refused", text, Level.WARNING, vm=vm.id, node=home)
 
 
@@ -237,7 +237,7 @@ def migrations_back(
 
 def _return_offline_vm(world: World, vm: VirtualMachine, home: NodeId) -> None:
     if offline_vms.can_move_to(world, vm, home):
-        register.change_owner(world, replace(vm, owner=home, fails_back_to=None))
+        record_updates.change_owner(world, replace(vm, owner=home, fails_back_to=None))
 
 
 def _accepts_vms(world: World, node: NodeId) -> bool:

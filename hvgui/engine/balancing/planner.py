@@ -34,13 +34,13 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.engine.balancing.drain_and_fill import DAMAGED_CHAIN, MIN_NODES, drain, pack, why_it_stays
 from hvgui.engine.balancing.migration_timing import Timing
-from hvgui.engine.balancing.population import Population, population
-from hvgui.engine.balancing.relief import (  # noqa: F401  released names of this module
+from hvgui.engine.balancing.overload_relief import (  # noqa: F401  released names of this module
     MEASURES_WATCHED,
     MIN_RELIEF,
     Relief,
     ReliefFinder,
 )
+from hvgui.engine.balancing.population import Population, population
 from hvgui.engine.balancing.rounds import (  # noqa: F401  released names of this module
     Order,
     Timed,
@@ -51,7 +51,7 @@ from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.requests.checks.move_warnings import assumed_target_problems
 from hvgui.requests.core.problems import vm_names
-from hvgui.requests.findings.join import endangering, warnings_of
+from hvgui.requests.findings.request_warnings import endangering, warnings_of
 from hvgui.requests.findings.unknowns import (
     not_checked_of,
     unknown_warnings,

@@ -3,7 +3,7 @@
 A VM that can't be moved (it isn't running, is busy, isn't clustered or shares its LUN) counts as a fixed part of its
 node. Rows of VMs and nodes are indexes into `vm_ids` and `node_ids`, not IDs.
 
-VMs with the same requirements (owners, processor, disks) form a class, which `reach.py` evaluates only once.
+VMs with the same requirements (owners, processor, disks) form a class, which `reachability.py` evaluates only once.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.live_migration import migration_timings
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.engine.balancing.reach import Reach
+from hvgui.engine.balancing.reachability import Reach
 from hvgui.engine.balancing.restart_needs import RestartNeeds
 from hvgui.engine.balancing.score import MEASURES, BalancedColumns, Loads, Mask, Rows
 from hvgui.requests.checks.host_rules import is_held

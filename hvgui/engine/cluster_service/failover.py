@@ -38,7 +38,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.cluster_service import offline_vms, restart, retries
 from hvgui.engine.cluster_service.group_sets import StartOrder
 from hvgui.engine.cluster_service.preemption import Preemption, requeue_preempted
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.requests.failover_rules.placement import (
     Placement,
     by_importance,
@@ -231,7 +231,7 @@ def _stays_off(vm: VirtualMachine) -> bool:
 
 def _leave_off(world: World, vm: VirtualMachine) -> None:
     """Turn off a VM that isn't restarted. If its node has failed, it gets another owner."""
-    register.stop_vm(world, vm, VmState.OFF)
+    record_updates.stop_vm(world, vm, VmState.OFF)
     text = f"{vm.name} stays off because it isn't started automatically"
     world.log_event("not-started", text, Level.WARNING, vm=vm.id, node=vm.owner)
     if not world.cluster.nodes[vm.owner].is_up:
@@ -245,7 +245,7 @@ def mark_waiting(world: World, vm: VirtualMachine, why: str, *, is_without_host:
     """
     world.without_host.pop(vm.id, None)
     if vm.pending != why and not _is_saved_for_service_stop(world, vm):
-        register.set_pending(world, vm, why)
+        record_updates.set_pending(world, vm, why)
         world.log_event("failover-pending", why, Level.WARNING, vm=vm.id, node=vm.owner)
     if is_without_host:
         world.without_host[vm.id] = None

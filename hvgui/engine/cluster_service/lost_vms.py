@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.events import EventDetails, EventReason, Level
-from hvgui.cluster.rules.storage.own_shares import shares_on
+from hvgui.cluster.rules.storage.self_hosted_shares import shares_on
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -32,7 +32,7 @@ def abort_tasks(world: World, node: NodeId, *, clustered_only: bool = False) -> 
         vm = world.cluster.vms.get(procedure.vm)
         if vm is not None and procedure.target == node and vm.owner != node and node in vm.preferred_owners:
             # It was on its way to a preferred owner, and tries again when that node is back.
-            register.keep_vm(world, replace(vm, fails_back_to=node))
+            record_updates.keep_vm(world, replace(vm, fails_back_to=node))
 
 
 def lose_vms(
@@ -55,7 +55,7 @@ def lose_vms(
         if clustered_only and not vm.highly_available:
             world.pending.vm_changed(vm_id)  # It keeps running, unless its disks are on the cluster's storage.
         else:
-            register.lose_vm(world, vm_id)
+            record_updates.lose_vm(world, vm_id)
             text = f"{vm.name} has failed because {why}"
             world.log_event("vm-lost", text, Level.ERROR, vm=vm_id, node=node, details=_WITH_NODE)
 

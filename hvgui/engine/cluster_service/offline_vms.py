@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.requests.failover_rules.placement import place_resting
 from hvgui.requests.failover_rules.rooms import PlainRooms
 
@@ -41,7 +41,7 @@ def move_to_best_node(world: World, vm: VirtualMachine, rooms: PlainRooms | None
     """Give an offline VM another owner, if there is one for it."""
     node = best_node(world, vm, rooms=rooms)
     if node is not None and node != vm.owner:
-        register.change_owner(world, register.with_temporary_owner(vm, node))
+        record_updates.change_owner(world, record_updates.with_temporary_owner(vm, node))
         if rooms is not None:
             rooms.reread(node)
 

@@ -14,7 +14,7 @@ from hvgui.cluster.records.events import EventDetails, Level
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import HANDLERS
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.preemption import RoomMaking
@@ -66,6 +66,6 @@ def requeue_preempted(world: World) -> None:
         if vm is None or vm.task is None:
             del world.preempted[vm_id]
             if vm is not None and vm.state is VmState.SAVED:
-                register.start_again(world, vm_id)
+                record_updates.start_again(world, vm_id)
     still_waiting = set(world.preempted.values())
     world.pending.host_needed(*(vm_id for vm_id in waited if vm_id not in still_waiting))

@@ -27,11 +27,11 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState, growth_at_start
-from hvgui.cluster.rules.knowledge.figures import with_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.cluster_service.storage_site_timer import check_storage_site
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.storage import transfers
 from hvgui.requests.checks.memory_files import start_room_problems, with_file_for_boot
@@ -107,8 +107,10 @@ class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
     def turned_off(self, world: World) -> None:
         if self.step is FailoverStep.STARTING:
             vm = world.cluster.vms[self.vm]
-            register.stop_vm(world, vm, VmState.OFF)
-            register.end_task(world, self.task, TaskState.CANCELLED, f"{vm.name} was turned off while it was starting")
+            record_updates.stop_vm(world, vm, VmState.OFF)
+            record_updates.end_task(
+                world, self.task, TaskState.CANCELLED, f"{vm.name} was turned off while it was starting"
+            )
 
 
 def begin(world: World, vm: VirtualMachine, to: NodeId) -> None:
@@ -118,7 +120,7 @@ def begin(world: World, vm: VirtualMachine, to: NodeId) -> None:
     lacks_memory = lacking_bytes(world.cluster, (vm,), to) > 0
     phase = Phase.WAITING_FOR_MEMORY if lacks_memory else _first_phase(vm, to)
     reserved_bytes = 0 if lacks_memory else vm.memory_bytes  # Memory is reserved once it is free, and never before.
-    task = register.open_task(world, TaskKind.FAILOVER, vm, to, phase, reserved_bytes=reserved_bytes)
+    task = record_updates.open_task(world, TaskKind.FAILOVER, vm, to, phase, reserved_bytes=reserved_bytes)
     procedure = Failover(**procedure_fields(world, task, vm, to))
     text = f"{_title(world, procedure)} started"
     world.log_event("failover-began", text, Level.WARNING, vm=vm.id, node=to, task=task)
@@ -154,7 +156,9 @@ def _begin_move(world: World, procedure: Failover, vm: VirtualMachine) -> None:
     """Let the time pass in which the VM and its LUNs move to the target, and then its start delay."""
     move_seconds = 0.0
     if procedure.target != vm.owner:
-        move_seconds = world.cluster.profile.timings.group_move_seconds + register.lun_move_seconds(world.cluster, vm)
+        move_seconds = world.cluster.profile.timings.group_move_seconds + record_updates.lun_move_seconds(
+            world.cluster, vm
+        )
     keep_until(world, replace(procedure, step=FailoverStep.MOVING), move_seconds + _start_delay_seconds(vm))
 
 
@@ -162,8 +166,8 @@ def _start_on_target(world: World, procedure: Failover) -> None:
     """Make the target the VM's owner and start the VM, unless it has to wait for other VMs to boot there."""
     vm = world.cluster.vms[procedure.vm]
     is_saved = vm.state is VmState.SAVED
-    if vm.highly_available and not is_saved and not register.has_boot_slot(world, procedure.target):
-        register.enter(world, procedure.task, Phase.WAITING_TO_START)
+    if vm.highly_available and not is_saved and not record_updates.has_boot_slot(world, procedure.target):
+        record_updates.enter(world, procedure.task, Phase.WAITING_TO_START)
         keep(world, replace(procedure, step=FailoverStep.QUEUED))
         return
     files = storage_problems(world.cluster, vm, procedure.target)
@@ -171,8 +175,8 @@ def _start_on_target(world: World, procedure: Failover) -> None:
     if problems:
         _fail(world, procedure, problems[0].message)
         return
-    register.release(world, procedure.task)
-    register.change_owner(world, register.with_temporary_owner(vm, procedure.target))
+    record_updates.release(world, procedure.task)
+    record_updates.change_owner(world, record_updates.with_temporary_owner(vm, procedure.target))
     if is_saved:
         _read_saved_state(world, replace(procedure, step=FailoverStep.READING))
     else:
@@ -183,27 +187,27 @@ def start_queued(world: World, nodes: Iterable[NodeId]) -> None:
     """Start the next VMs that are queued on these nodes, as far as the nodes have a free slot for a start."""
     for node in nodes:
         # None is queued where no start has ever been counted.
-        if node not in world.boots_on or not register.has_boot_slot(world, node):
+        if node not in world.boots_on or not record_updates.has_boot_slot(world, node):
             continue
         for task in world.cluster.task_ids_on(node):
             procedure = world.procedures.get(task)
             if procedure is None or procedure.target != node or not procedure.waits_to_start:
                 continue
-            if not register.has_boot_slot(world, node):
+            if not record_updates.has_boot_slot(world, node):
                 break
             procedure.turn_to_start(world)
 
 
 def _read_saved_state(world: World, procedure: Failover) -> None:
-    vm = register.power_on(world, world.cluster.vms[procedure.vm], VmState.RESTORING)
-    register.enter(world, procedure.task, Phase.READING)
+    vm = record_updates.power_on(world, world.cluster.vms[procedure.vm], VmState.RESTORING)
+    record_updates.enter(world, procedure.task, Phase.READING)
     transfers.transfer_state(world, procedure, vm)
 
 
 def _boot(world: World, procedure: Failover) -> None:
-    register.power_on(world, world.cluster.vms[procedure.vm], VmState.STARTING)
-    register.enter(world, procedure.task, Phase.STARTING)
-    boot_seconds = register.begin_boot(world, procedure.task, world.cluster.vms[procedure.vm])
+    record_updates.power_on(world, world.cluster.vms[procedure.vm], VmState.STARTING)
+    record_updates.enter(world, procedure.task, Phase.STARTING)
+    boot_seconds = record_updates.begin_boot(world, procedure.task, world.cluster.vms[procedure.vm])
     keep_until(world, procedure, boot_seconds)
 
 
@@ -211,9 +215,9 @@ def _succeed(world: World, procedure: Failover) -> None:
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
     vm = replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING)
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     text = f"{_title(world, procedure)} succeeded. {vm.name} is running on {world.cluster.nodes[procedure.target].name}"
-    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
+    record_updates.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
     check_storage_site(world, vm.id)
 
 
@@ -223,12 +227,12 @@ def _fail(world: World, procedure: Failover, why: str) -> None:
         world.flows.close(procedure.flow)
     vm = world.cluster.vms[procedure.vm]
     if procedure.step is FailoverStep.READING:
-        register.stop_vm(world, vm, VmState.SAVED)  # Its state is still on the disk.
+        record_updates.stop_vm(world, vm, VmState.SAVED)  # Its state is still on the disk.
     if vm.state in (VmState.SAVED, VmState.OFF, VmState.RESTORING):
-        register.start_again(world, vm.id)
+        record_updates.start_again(world, vm.id)
     else:
-        register.lose_vm(world, vm.id)
-    register.end_task(world, procedure.task, TaskState.FAILED, f"{_title(world, procedure)} failed: {why}")
+        record_updates.lose_vm(world, vm.id)
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, f"{_title(world, procedure)} failed: {why}")
 
 
 def _first_phase(vm: VirtualMachine, target: NodeId) -> Phase:

@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.requests.failover_rules.limits import allowed_failovers, has_no_failover_left
 
@@ -114,7 +114,7 @@ def leave_failed(world: World, vm: VirtualMachine) -> None:
     how_often = f"{plural(limit, 'once', f'{limit} times')} in {vm.failover.period_hours:g} hours"
     why = f"{vm.name} has failed over {how_often}, which is the maximum. It is left in the failed state."
     failed = replace(_without_expired_failovers(world, vm), is_failed=True, pending=why, failed_ns=world.now_ns)
-    register.keep_vm(world, failed)
+    record_updates.keep_vm(world, failed)
     retry_later(world, failed)
     world.log_event("group-failed", why, Level.ERROR, vm=vm.id, node=vm.owner)
 
@@ -131,7 +131,7 @@ def retry_later(world: World, vm: VirtualMachine) -> None:
 def retry(world: World, entry: RetryDue) -> None:
     """Let `failover` place a VM that has been left failed long enough."""
     vm = replace(world.cluster.vms[entry.vm], is_failed=False, pending="")
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     world.failed_vms[vm.id] = None
     world.pending.placement_changed()
     text = f"The cluster is trying to start {vm.name} again, one hour after it failed"

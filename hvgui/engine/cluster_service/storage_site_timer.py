@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import AgendaEntry, Class
 
 if TYPE_CHECKING:
@@ -51,13 +51,13 @@ def check_storage_site(world: World, vm: VmId) -> None:
     if is_away_from_storage(world, vm):
         check_storage_site_later(world, vm)
     elif world.cluster.vms[vm].follows_storage_ns is not None:
-        register.keep_vm(world, replace(world.cluster.vms[vm], follows_storage_ns=None))
+        record_updates.keep_vm(world, replace(world.cluster.vms[vm], follows_storage_ns=None))
 
 
 def check_storage_site_later(world: World, vm: VmId) -> None:
     """Set a VM's timer to a minute from now."""
     due_ns = world.now_ns + nanoseconds(FOLLOWS_AFTER_SECONDS)
-    register.keep_vm(world, replace(world.cluster.vms[vm], follows_storage_ns=due_ns))
+    record_updates.keep_vm(world, replace(world.cluster.vms[vm], follows_storage_ns=due_ns))
     world.agenda.add(due_ns, Class.SETTLED, FollowDue(vm, due_ns))
 
 

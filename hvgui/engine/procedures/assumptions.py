@@ -16,8 +16,8 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.assumptions import Assumed, Assumption, RunningVm, assume
 from hvgui.cluster.rules.knowledge.gaps import mark_entered
 from hvgui.cluster.rules.knowledge.unread_settings import changed_settings, note_defaults
-from hvgui.engine.state import register
-from hvgui.requests.core.entered import (
+from hvgui.engine.state import record_updates
+from hvgui.requests.core.entered_values import (
     ENTERABLE,
     confirmed_keys,
 )
@@ -63,7 +63,7 @@ def _subject_of(cluster: Cluster, request: Request) -> object:
 def _assume(world: World, assumption: Assumption) -> None:
     def put(record: Assumed) -> None:
         if isinstance(record, VirtualMachine):
-            register.keep_vm(world, record)
+            record_updates.keep_vm(world, record)
             world.pending.vm_changed(record.id)
         else:
             world.cluster.put(record)

@@ -11,7 +11,7 @@ import hvgui.engine.procedures.failover.quorum
 import hvgui.engine.procedures.failover.repairs
 import hvgui.engine.procedures.failover.resiliency
 import hvgui.engine.procedures.health.risks
-import hvgui.engine.procedures.migration.corrections
+import hvgui.engine.procedures.migration.correct_migration_time
 import hvgui.engine.procedures.migration.live_migration
 import hvgui.engine.procedures.migration.quick_migration
 import hvgui.engine.procedures.migration.settings
@@ -19,7 +19,7 @@ import hvgui.engine.procedures.migration.storage_migration
 import hvgui.engine.procedures.network.adapters
 import hvgui.engine.procedures.network.cluster_networks
 import hvgui.engine.procedures.network.switches
-import hvgui.engine.procedures.nodes.corrections
+import hvgui.engine.procedures.nodes.correct_hardware
 import hvgui.engine.procedures.nodes.failures
 import hvgui.engine.procedures.nodes.maintenance
 import hvgui.engine.procedures.nodes.membership
@@ -29,7 +29,7 @@ import hvgui.engine.procedures.nodes.random_failures
 import hvgui.engine.procedures.nodes.servers
 import hvgui.engine.procedures.nodes.servicing
 import hvgui.engine.procedures.nodes.shutdown
-import hvgui.engine.procedures.storage.corrections
+import hvgui.engine.procedures.storage.correct_speed_and_space
 import hvgui.engine.procedures.storage.disks
 import hvgui.engine.procedures.storage.expand_disk
 import hvgui.engine.procedures.storage.extend_volume
@@ -37,7 +37,7 @@ import hvgui.engine.procedures.storage.guest_disks
 import hvgui.engine.procedures.storage.pool
 import hvgui.engine.procedures.storage.sans
 import hvgui.engine.procedures.storage.shared_volumes
-import hvgui.engine.procedures.vms.corrections
+import hvgui.engine.procedures.vms.correct_size_and_writes
 import hvgui.engine.procedures.vms.create_and_delete
 import hvgui.engine.procedures.vms.gpus
 import hvgui.engine.procedures.vms.import_and_clone

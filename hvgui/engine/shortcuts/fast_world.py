@@ -7,9 +7,9 @@ from typing import Self
 from msgspec.structs import asdict
 
 from hvgui.engine.shortcuts.disk_growth import QuietGrowth
+from hvgui.engine.shortcuts.lazy_processor_shares import FastGuests
 from hvgui.engine.shortcuts.load_samples import SamplesAhead
 from hvgui.engine.shortcuts.memory_forecast import FastMemory
-from hvgui.engine.shortcuts.postponed_shares import FastGuests
 from hvgui.engine.shortcuts.storage_layout import FastLayoutReader
 from hvgui.engine.state.world import World
 from hvgui.requests.failover_rules.rooms import Rooms

@@ -30,8 +30,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.physics import balloon
 from hvgui.engine.physics.balloon import Column, Rows
 from hvgui.engine.physics.guest_load import Curves
+from hvgui.engine.shortcuts.batched_balloon import GuestState, averaged, counts_at_once, course
 from hvgui.engine.shortcuts.demand_blocks import longest_block
-from hvgui.engine.shortcuts.many_seconds_of_memory import GuestState, averaged, counts_at_once, course
 from hvgui.engine.shortcuts.shared_settings import fork_sharing, own_columns
 from hvgui.engine.state.memory_columns import MemoryColumns
 

@@ -111,7 +111,9 @@ class SharingTerms(NamedTuple):
 
 
 class Guests(VmColumns):
-    """What each guest has and gets. Only its methods change its columns; `register` calls them when a record changes.
+    """What each guest has and gets.
+
+    Only its methods change its columns; `record_updates` calls them when a record changes.
 
     Shares, curves and the VMs of a node are always read through a method, so that a subclass can supply them.
     """

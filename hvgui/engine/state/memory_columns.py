@@ -22,7 +22,7 @@ Mask = NDArray[np.bool_]
 
 
 class MemoryColumns(VmColumns):
-    """The memory of all guests. `register` keeps the rows in step with the records."""
+    """The memory of all guests. `record_updates` keeps the rows in step with the records."""
 
     has_dynamic_memory: Mask
     """The setting. The demand of other VMs isn't recorded, and counts as 0."""

@@ -430,7 +430,7 @@ def _with_vm_name(world: World, task: Task) -> EndedTask:
     vm = world.cluster.vms.get(task.vm)
     if vm is not None:
         return EndedTask(task, vm.name)
-    # `register.remove_vm` has noted the name, if the VM went away with its task.
+    # `record_updates.remove_vm` has noted the name, if the VM went away with its task.
     return world.ended_tasks.get(task.id, EndedTask(task))
 
 

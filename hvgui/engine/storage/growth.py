@@ -20,7 +20,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, room_limit
 from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.engine.physics import storage
 from hvgui.engine.physics.guest_load import Use
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.volume_space import book, book_on_drive, warn_if_low, warn_if_volume_low, with_assumed_room
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, GROWING, without_room
 from hvgui.requests.migration.storage_migration import Relocation, local_files_after
@@ -108,7 +108,7 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
     if grown_vm is not vm:
         world.cluster.put_alike(grown_vm)
     if not finds_room and not pauses_all and vm.state is VmState.RUNNING:
-        register.stop_critical(world, vm.id, without_room(world.cluster, grown_vm), lacks_room=True)
+        record_updates.stop_critical(world, vm.id, without_room(world.cluster, grown_vm), lacks_room=True)
 
 
 def update_shared_disk(world: World, vm: VirtualMachine, disk: VirtualDisk) -> None:
@@ -117,7 +117,7 @@ def update_shared_disk(world: World, vm: VirtualMachine, disk: VirtualDisk) -> N
         same = tuple(
             replace(shared, file_bytes=disk.file_bytes) if shared.key == disk.key else shared for shared in other.disks
         )
-        register.keep_vm(world, replace(other, disks=same))
+        record_updates.keep_vm(world, replace(other, disks=same))
 
 
 def _rewritten_bytes(vm: VirtualMachine, disk: VirtualDisk, seconds: float) -> int:

@@ -29,7 +29,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage.storage_access import is_open_to_all, needed_disks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.event_details import about_disks, about_lost_disks, about_luns
 from hvgui.engine.storage import coordinators
@@ -147,7 +147,7 @@ def waited_long_enough(world: World, entry: DiskDue) -> None:
     name = world.cluster.vms[vm].name
     owner = world.cluster.vms[vm].owner
     waited = in_seconds(world.now_ns - entry.since_ns)
-    register.lose_vm(world, vm)
+    record_updates.lose_vm(world, vm)
     lasted = f"{waited:.0f} seconds" if waited <= DISK_TIMEOUT_SECONDS else format_seconds(waited)
     text = f"{name} has failed because its disks were unavailable for {lasted}"
     world.log_event("vm-lost", text, Level.ERROR, vm=vm, node=owner)
@@ -214,7 +214,7 @@ def _pause_or_resume(world: World, vm: VirtualMachine, lost: str) -> None:
     cause = lost or full_storage(world.cluster, vm)
     runs_without = bool(lost) and vm.state is VmState.RUNNING and not pauses_without_storage(world.cluster, vm)
     if cause and vm.state is VmState.RUNNING and not runs_without:
-        register.stop_critical(world, vm_id, cause, is_full=not lost)
+        record_updates.stop_critical(world, vm_id, cause, is_full=not lost)
     if not lost:
         world.waiting_for_disk.pop(vm_id, None)
     elif vm_id not in world.waiting_for_disk and (runs_without or _is_paused_critical(world, vm_id)):
@@ -232,7 +232,7 @@ def _pause_or_resume(world: World, vm: VirtualMachine, lost: str) -> None:
             )
     may_resume = not cause and vm.state is VmState.PAUSED_CRITICAL and not vm.has_unknown_fault
     if may_resume and _runs_vms(world.cluster.nodes[vm.owner]):
-        register.keep_vm(world, replace(vm, state=VmState.RUNNING))
+        record_updates.keep_vm(world, replace(vm, state=VmState.RUNNING))
         world.log_event(
             "runs-on", f"{vm.name} has resumed because its disks are available again", vm=vm_id, node=vm.owner
         )
@@ -318,4 +318,4 @@ def reattach_shared_disks(world: World, entry: SharedDisksDue) -> None:
 
 def _mark_disks_away(world: World, vm: VirtualMachine, slots: frozenset[object], *, away: bool) -> None:
     disks = tuple(replace(disk, away=away) if disk.slot in slots else disk for disk in vm.disks)
-    register.keep_vm(world, replace(vm, disks=disks))
+    record_updates.keep_vm(world, replace(vm, disks=disks))

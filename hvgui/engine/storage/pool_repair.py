@@ -26,7 +26,7 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import HOT_SHARE
 from hvgui.cluster.records.storage_pool import SLAB_BYTES, Drive, DriveState, PoolVolume, Repair, StoragePool
 from hvgui.cluster.records.tasks import Operation, TaskState
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.network.connectivity import are_joined
 from hvgui.cluster.rules.storage.pool_capacity import (
     ASSUMED_IOPS,

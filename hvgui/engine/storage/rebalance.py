@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.storage_pool import StoragePool
 from hvgui.cluster.records.tasks import Operation, TaskState
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.storage.pool_health import present_outage
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds

@@ -26,7 +26,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VolumeId
 from hvgui.engine.physics.bandwidth import FlowLinks
 from hvgui.engine.physics.migration_time import QuickPlan, plan_quick, saved_memory_bytes
 from hvgui.engine.state.procedure import Procedure, ProcedureDue, keep, keep_until, seconds_since
-from hvgui.engine.state.register import home_of
+from hvgui.engine.state.record_updates import home_of
 from hvgui.engine.storage import io as storage_io
 from hvgui.engine.storage.io import network_rows, san_rows
 from hvgui.requests.checks.migration_checks import own_luns

@@ -26,12 +26,9 @@ from hvgui.cluster.records.gaps import BadState, GapCause, Topic
 from hvgui.cluster.records.guest_report import guest_addresses
 from hvgui.cluster.records.vm_settings import Guest, IntegrationService, ReportedMemoryStatus
 from hvgui.cluster.results.incident import IncidentPartKind
-from hvgui.cluster.rules.storage.own_shares import LOOPBACK_SERVERS
+from hvgui.cluster.rules.storage.self_hosted_shares import LOOPBACK_SERVERS
 from hvgui.cluster.rules.vms.guests import system_of
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
-from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
-from hvgui.exchange.inventory.accounting.written import lost_faults, lost_gaps
 from hvgui.exchange.inventory.format import enumerations
 from hvgui.exchange.inventory.format.powershell_json import (
     InventoryError,
@@ -43,10 +40,13 @@ from hvgui.exchange.inventory.format.powershell_json import (
     read_inventory_json,
 )
 from hvgui.exchange.inventory.format.properties import failed_queries, properties
+from hvgui.exchange.inventory.gaps_and_faults.parts import WRITTEN_BY_HVGUI
+from hvgui.exchange.inventory.gaps_and_faults.pending_gaps import IS_PARTIAL
+from hvgui.exchange.inventory.gaps_and_faults.writing import lost_faults, lost_gaps
 from hvgui.exchange.inventory.history.anonymous_events import EventNames, anonymous_excerpt
 from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_in, excerpt_table
 from hvgui.exchange.inventory.history.loads import OLD_MEANING
-from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG, SETUP_LOG, SYSTEM_LOG
+from hvgui.exchange.inventory.history.maintenance_events import MEANINGS, MIGRATION_LOG, SETUP_LOG, SYSTEM_LOG
 from hvgui.exchange.inventory.reading import inventory_sections, read_inventory
 from hvgui.exchange.inventory.sections.standalone import STANDALONE
 from hvgui.exchange.inventory.sections.storage_pool import REPAIR_JOB

@@ -19,10 +19,10 @@ from typing import IO, NamedTuple
 import msgspec
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.cluster.rules.knowledge.barriers import CURES, ReadTarget, cure_of
+from hvgui.cluster.rules.knowledge.access_barriers import CURES, ReadTarget, cure_of
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.exchange.files.dll_folder import without_own_dlls
-from hvgui.exchange.inventory.access import account_sentence, target_named
+from hvgui.exchange.inventory.access_errors import account_sentence, target_named
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.shipped import shipped_file
 

@@ -28,13 +28,6 @@ from hvgui.cluster.rules.knowledge.sources import ASSUMED_MIGRATION_SPEED, READ,
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.accounting.causes import failed_links, offline_volumes, with_causes
-from hvgui.exchange.inventory.accounting.faults import reported_faults
-from hvgui.exchange.inventory.accounting.gap_search import inventory_gaps
-from hvgui.exchange.inventory.accounting.last_known import with_last_known
-from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, ImportedParts
-from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL, with_pending
-from hvgui.exchange.inventory.accounting.problem_messages import problem_messages
 from hvgui.exchange.inventory.comparing.facts import gaps_of
 from hvgui.exchange.inventory.comparing.summary import readings_of
 from hvgui.exchange.inventory.format.powershell_json import (
@@ -49,6 +42,13 @@ from hvgui.exchange.inventory.format.powershell_json import (
     read_inventory_json,
 )
 from hvgui.exchange.inventory.format.properties import properties
+from hvgui.exchange.inventory.gaps_and_faults.faults import reported_faults
+from hvgui.exchange.inventory.gaps_and_faults.gap_search import inventory_gaps
+from hvgui.exchange.inventory.gaps_and_faults.last_known import with_last_known
+from hvgui.exchange.inventory.gaps_and_faults.parts import WRITTEN_BY_HVGUI, ImportedParts
+from hvgui.exchange.inventory.gaps_and_faults.pending_gaps import IS_PARTIAL, with_pending
+from hvgui.exchange.inventory.gaps_and_faults.problem_messages import problem_messages
+from hvgui.exchange.inventory.gaps_and_faults.stopped_vm_causes import failed_links, offline_volumes, with_causes
 from hvgui.exchange.inventory.history.incident_logs import incident_logs_of
 from hvgui.exchange.inventory.history.loads import with_loads
 from hvgui.exchange.inventory.history.measurements import Measurements, Series

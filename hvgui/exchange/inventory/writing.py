@@ -25,18 +25,18 @@ from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, VirtualD
 from hvgui.cluster.records.vm_settings import LoadCurve, MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VirtualMachine, VmState
 from hvgui.cluster.records.windows_events import LogExcerpt
-from hvgui.cluster.rules.knowledge.details import may_lack_components
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
+from hvgui.cluster.rules.knowledge.record_fact_sources import may_lack_components
 from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve
 from hvgui.cluster.rules.network.switches import every_switch, switch_name
 from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.rules.reported_faults import vms_with
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.files.atomic_write import write_files_atomically
-from hvgui.exchange.inventory.accounting.last_known import last_known_marks
-from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI
-from hvgui.exchange.inventory.accounting.written import gap_sections
 from hvgui.exchange.inventory.format.powershell_json import Value
+from hvgui.exchange.inventory.gaps_and_faults.last_known import last_known_marks
+from hvgui.exchange.inventory.gaps_and_faults.parts import WRITTEN_BY_HVGUI
+from hvgui.exchange.inventory.gaps_and_faults.writing import gap_sections
 from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerpt_table
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
 from hvgui.exchange.inventory.sections.guest_reports import guest_report_table, special_vlans_table

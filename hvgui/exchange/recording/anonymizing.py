@@ -36,7 +36,7 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.history.anonymous_events import anonymous_excerpt
 from hvgui.exchange.recording.differences import ReadingDifference
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.events import RecordedEvent
 from hvgui.exchange.recording.inventories import InventoryWriter
 from hvgui.exchange.recording.live_readings import FullReading, LogReading
 from hvgui.exchange.recording.recording import MALFORMED, Recording
@@ -51,7 +51,7 @@ _PAYLOADS: dict[RowKind, Any] = {
     RowKind.DAILY_READING: ReadingDifference,
     RowKind.FIVE_MINUTES: StoredAverage,
     RowKind.HOUR: StoredAverage,
-    RowKind.HAPPENING: Happening,
+    RowKind.HAPPENING: RecordedEvent,
     RowKind.STATE_CHANGES: StateChanges,
     RowKind.LOG_READING: LogReading,
 }

@@ -11,9 +11,9 @@ from collections.abc import Sequence
 from itertools import pairwise
 
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.recording.redundant_rows import drop_with_spares
 from hvgui.exchange.recording.rows import PAGE_BYTES, SERIAL_BITS, RowKind, unsealed
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS
-from hvgui.exchange.recording.spares import drop_with_spares
 
 DETAIL_MS = 7 * DAY_MS
 CONDENSED_MS = 366 * DAY_MS

@@ -28,7 +28,7 @@ from hvgui.exchange.recording.live_readings import (
     VmReading,
     VolumeReading,
 )
-from hvgui.exchange.recording.load_codes import Codes, pack_codes, places, unpack_codes
+from hvgui.exchange.recording.load_encoding import Codes, pack_codes, places, unpack_codes
 from hvgui.exchange.recording.rows import VERSION, Row, RowKind, encoded
 from hvgui.exchange.recording.samples import (
     NODE_GUEST_MEMORY,
@@ -266,7 +266,7 @@ class ReadingWriter:
         return packed
 
 
-class Replay:
+class ReadingDecoder:
     """Decodes a base and the rows after it, one by one.
 
     Every method raises ValueError, IndexError, zlib.error or msgspec.DecodeError if a row can't be read.

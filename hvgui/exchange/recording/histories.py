@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from numpy.typing import NDArray
 
 from hvgui.exchange.recording.live_readings import LoadColumn
-from hvgui.exchange.recording.load_codes import Matrix, places
+from hvgui.exchange.recording.load_encoding import Matrix, places
 from hvgui.exchange.recording.samples import (
     NODE_CPU,
     NODE_FREE,

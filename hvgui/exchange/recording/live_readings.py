@@ -46,7 +46,7 @@ class LogReading(msgspec.Struct, frozen=True):
     """The new parts of the logs. Their reading times are by the same clock as `time_ms`."""
 
 
-class Silence(enum.Enum):
+class NoAnswerCause(enum.Enum):
     """Why Hyper-V on a node isn't answering."""
 
     NO_ANSWER = "no answer"
@@ -63,7 +63,7 @@ class NodeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     drain: DrainState = DrainState.NONE
     is_quarantined: bool = False
     has_vote: bool | None = None
-    silence: Silence | None = None
+    silence: NoAnswerCause | None = None
     """None: it answers."""
     answered_ms: int | None = None
     """When a silent node answered last. None: it answers, or never has. Sources leave this to `completed`."""
@@ -210,6 +210,6 @@ class LightReading(msgspec.Struct, frozen=True, eq=False):
     disks: tuple[DiskLoad, ...] = ()
     """The traffic of each disk. Recordings keep only the sum for each VM."""
     unanswered: tuple[UnansweredQuery, ...] = ()
-    """The queries that are failing. Recordings keep each once, as a happening."""
+    """The queries that are failing. Recordings keep each once, as an event."""
     vm_latency_seconds: dict[str, float] = {}
     """How long a disk operation has taken on average, by VM. It isn't recorded."""

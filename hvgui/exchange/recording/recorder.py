@@ -17,12 +17,13 @@ from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.condensing import LONG_GAP_MS, MAX_BYTES, condense, is_too_large, make_room
 from hvgui.exchange.recording.differences import ReadingWriter
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.events import RecordedEvent
+from hvgui.exchange.recording.file_choice import described, other_cluster_in
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.inventories import InventoryWriter
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
-from hvgui.exchange.recording.own_file import described, other_cluster_in
 from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.redundant_rows import insert_with_spare
 from hvgui.exchange.recording.rewriting import rewrite
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import (
@@ -40,7 +41,6 @@ from hvgui.exchange.recording.rows import (
 )
 from hvgui.exchange.recording.samples import DAY_MS, HOUR_MS, STEP_MS, Average, AverageWriter
 from hvgui.exchange.recording.source import ReadingOrigin
-from hvgui.exchange.recording.spares import insert_with_spare
 from hvgui.exchange.recording.state_changes import StateComparer
 from hvgui.exchange.recording.step_records import StepRecord
 
@@ -50,7 +50,7 @@ _BUSY_SECONDS = 1.0
 _CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
 _log = logging.getLogger(__name__)
 
-Recorded = FullReading | LightReading | LogReading | Happening | StepRecord | ClockSetting
+Recorded = FullReading | LightReading | LogReading | RecordedEvent | StepRecord | ClockSetting
 
 
 class RecordingWriter:
@@ -104,7 +104,7 @@ class RecordingWriter:
         return recorder
 
     def add(self, recorded: Recorded) -> None:
-        """Record a reading or a happening. Readings have to come in the order of time. It never raises."""
+        """Record a reading or an event. Readings have to come in the order of time. It never raises."""
         self.add_all((recorded,))
 
     def add_all(self, recorded: Iterable[Recorded]) -> None:

@@ -40,10 +40,9 @@ from hvgui.cluster.records.joined_logs import joined_excerpts
 from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.exchange.recording.clock_history import ClockHistory, ClockSetting, offset_changes
 from hvgui.exchange.recording.condensing import DETAIL_MS
-from hvgui.exchange.recording.differences import Replay
-from hvgui.exchange.recording.earlier_goals import upgrade_step
+from hvgui.exchange.recording.differences import ReadingDecoder
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.events import RecordedEvent
 from hvgui.exchange.recording.histories import (
     LoadHistory,
     NodeMemoryHistory,
@@ -56,6 +55,7 @@ from hvgui.exchange.recording.histories import (
     with_vms_on,
 )
 from hvgui.exchange.recording.inventories import full_reading_in, utc_offset_in, with_past_of
+from hvgui.exchange.recording.legacy_step_goals import upgrade_step
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import NO_LIMIT, NUMBERED, SERIAL_BITS, Row, RowKind
@@ -70,7 +70,7 @@ _MAX_DETAILED_GRAPH_MS = 6 * HOUR_MS
 _STEPS = msgspec.msgpack.Decoder(StepRecord, strict=False)
 _LOG_READINGS = msgspec.msgpack.Decoder(LogReading, strict=False)
 _STATE_CHANGES = msgspec.msgpack.Decoder(StateChanges, strict=False)
-_HAPPENINGS = msgspec.msgpack.Decoder(Happening, strict=False)
+_HAPPENINGS = msgspec.msgpack.Decoder(RecordedEvent, strict=False)
 
 
 def _merge_spans(spans: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
@@ -258,11 +258,11 @@ class Recording:
             with self._skipping_damage():
                 yield replay.reading()
 
-    def happenings(self, from_ms: int, to_ms: int, newest: int | None = None) -> list[Happening]:
+    def happenings(self, from_ms: int, to_ms: int, newest: int | None = None) -> list[RecordedEvent]:
         """Return what has happened in a span, the oldest first. `newest`: only the last so many."""
         low = from_ms << SERIAL_BITS
         high = ((to_ms + 1) << SERIAL_BITS) - 1
-        happenings: list[Happening] = []
+        happenings: list[RecordedEvent] = []
         for row in islice(self._rows.rows(RowKind.HAPPENING, low, high, backward=True), newest):
             with self._skipping_damage():
                 happenings.append(_HAPPENINGS.decode(row.payload))
@@ -354,16 +354,16 @@ class Recording:
         is_long = span_ms > _MAX_DETAILED_GRAPH_MS or span_ms >= max_rows * STEP_MS[RowKind.FIVE_MINUTES]
         return RowKind.FIVE_MINUTES if is_long else RowKind.READING
 
-    def _replays(self, table: RowKind, from_ms: int, to_ms: int, *, with_vms: bool = True) -> Iterator[Replay]:
+    def _replays(self, table: RowKind, from_ms: int, to_ms: int, *, with_vms: bool = True) -> Iterator[ReadingDecoder]:
         """Yield a replay each time it has reached a reading in the span. It's the same one until the next base."""
         first = self._rows.first(table, from_ms)
         if first is None or first.key > to_ms:
             return
-        replay: Replay | None = None
+        replay: ReadingDecoder | None = None
         for row in self._rows.rows(table, first.base, to_ms):
             try:
                 if row.base == row.key:
-                    replay = Replay(row, with_vms=with_vms)
+                    replay = ReadingDecoder(row, with_vms=with_vms)
                 elif replay is not None and replay.base_ms == row.base:
                     replay.apply(row)
                     self._rows.is_damaged |= replay.has_missed_rows

@@ -13,9 +13,9 @@ from pathlib import Path
 from hvgui.exchange.files.atomic_write import atomic_write, sync_file, sync_folder
 from hvgui.exchange.files.sqlite_files import real_path
 from hvgui.exchange.recording.recording import Recording
+from hvgui.exchange.recording.redundant_rows import insert_with_spare
 from hvgui.exchange.recording.row_reader import RecordedRows
 from hvgui.exchange.recording.rows import NO_LIMIT, VERSION, Row, RowKind, connect, create_tables, encoded
-from hvgui.exchange.recording.spares import insert_with_spare
 
 _NOT_COPIED = (RowKind.ORIGIN, RowKind.CLOCK, RowKind.GAP, RowKind.SPARE)
 

@@ -29,7 +29,7 @@ MIN_LOCAL_BYTES = (PAGE_BYTES - 12) * 32 // 255 - 23
 """SQLite keeps at least so much of a long row on its table's page."""
 NO_LIMIT = 2**62
 SERIAL_BITS = 16
-"""Many happenings can have the same time, so their key is the time followed by a serial number."""
+"""Many events can have the same time, so their key is the time followed by a serial number."""
 
 _MAX_PAYLOAD_BYTES = 512 * MIB
 _CHECKSUM = struct.Struct("<I")
@@ -59,11 +59,11 @@ class RowKind(enum.IntEnum):
     CLOCK = 12
     """A change of the computer's clock or of the cluster's offset. They are never dropped."""
     SPARE = 13
-    """The copy of another row. See spares.py."""
+    """The copy of another row. See redundant_rows.py."""
     LOG_READING = 14
-    """Excerpts of Windows' logs, by when they were read. They stay as long as happenings do."""
+    """Excerpts of Windows' logs, by when they were read. They stay as long as events do."""
     STATE_CHANGES = 15
-    """See state_changes.py. They stay as long as happenings do."""
+    """See state_changes.py. They stay as long as events do."""
 
 
 NUMBERED = (RowKind.HAPPENING, RowKind.STEP, RowKind.LOG_READING)

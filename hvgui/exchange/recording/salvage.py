@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO
 
+from hvgui.exchange.recording.redundant_rows import restore_from_spares
 from hvgui.exchange.recording.rows import (
     MIN_LOCAL_BYTES,
     NUMBERED,
@@ -25,7 +26,6 @@ from hvgui.exchange.recording.rows import (
     insert,
     unsealed,
 )
-from hvgui.exchange.recording.spares import restore_from_spares
 
 _TABLE_LEAF = 13
 _LEAF_HEADER_BYTES = 8

@@ -10,7 +10,7 @@ from msgspec.structs import astuple, replace
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.live_readings import LightReading
-from hvgui.exchange.recording.load_codes import Matrix, Precision, places
+from hvgui.exchange.recording.load_encoding import Matrix, Precision, places
 from hvgui.exchange.recording.rows import VERSION, Row, RowKind
 
 HOUR_MS = 3_600_000

@@ -1,7 +1,7 @@
 """Reads the changes of state in a recording, and works out those that it doesn't store.
 
-Version 1 stored none, and damage can cost some. The happenings then say which few readings are worth reading. Where the
-readings have been dropped too, the happenings are applied to the one reading of each day.
+Version 1 stored none, and damage can cost some. The events then say which few readings are worth reading. Where the
+readings have been dropped too, the events are applied to the one reading of each day.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
-from hvgui.exchange.recording.happenings import Change, DrainOutcome, Happening, JobOutcome, SeenChange
-from hvgui.exchange.recording.live_readings import LightReading, NodeReading, Silence, VmReading
+from hvgui.exchange.recording.events import Change, DrainOutcome, JobOutcome, RecordedEvent, SeenChange
+from hvgui.exchange.recording.live_readings import LightReading, NoAnswerCause, NodeReading, VmReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_changes import MIN_GAP_MS, StateChanges, StateComparer
 
@@ -30,12 +30,12 @@ _USUAL_PAUSE_MS = 5_000
 _NODE_FIELDS: dict[Change, dict[str, object]] = {
     Change.NODE_DOWN: {"state": NodeState.DOWN},
     Change.NODE_UP: {"state": NodeState.UP, "silence": None},
-    Change.NODE_ISOLATED: {"state": NodeState.ISOLATED, "silence": Silence.NO_ANSWER},
+    Change.NODE_ISOLATED: {"state": NodeState.ISOLATED, "silence": NoAnswerCause.NO_ANSWER},
     Change.NODE_QUARANTINED: {"is_quarantined": True},
     Change.QUARANTINE_ENDED: {"is_quarantined": False},
     Change.NODE_PAUSED: {"state": NodeState.PAUSED},
     Change.NODE_RESUMED: {"state": NodeState.UP, "drain": DrainState.NONE},
-    Change.NODE_SILENT: {"silence": Silence.NO_ANSWER},
+    Change.NODE_SILENT: {"silence": NoAnswerCause.NO_ANSWER},
     Change.NODE_ANSWERS: {"silence": None},
     Change.DRAIN_BEGAN: {"state": NodeState.PAUSED, "drain": DrainState.IN_PROGRESS},
 }
@@ -124,7 +124,7 @@ def _around_trouble(recording: Recording, from_ms: int, to_ms: int) -> Iterator[
             before_ms = reading.time_ms
 
 
-def _troubled_spans(happenings: Sequence[Happening]) -> Iterator[tuple[int, int]]:
+def _troubled_spans(happenings: Sequence[RecordedEvent]) -> Iterator[tuple[int, int]]:
     failed_vms: set[str] = set()
     for happening in happenings:
         if isinstance(happening, DrainOutcome):
@@ -149,7 +149,7 @@ def _from_happenings(
         return
     reading = recording.reading_at(from_ms)
     returns = [SeenChange(end_ms, Change.CONNECTION_BACK) for end_ms in gap_ends_ms if end_ms <= to_ms]
-    entries: Iterator[Happening | LightReading] = merge(
+    entries: Iterator[RecordedEvent | LightReading] = merge(
         returns, recording.happenings(from_ms, to_ms), recording.readings(from_ms, to_ms), key=_TIME
     )
     for time_ms, simultaneous in groupby(entries, _TIME):
@@ -162,7 +162,7 @@ def _from_happenings(
             yield replace(reading, time_ms=time_ms), time_ms - _USUAL_PAUSE_MS
 
 
-def _apply_happening(reading: LightReading, happening: Happening) -> LightReading:
+def _apply_happening(reading: LightReading, happening: RecordedEvent) -> LightReading:
     if isinstance(happening, DrainOutcome):
         return _with_node(reading, happening.node, {"drain": _DRAIN_ENDS.get(happening.state, DrainState.NONE)})
     if isinstance(happening, SeenChange):

@@ -13,13 +13,13 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.storage_pool import Drive, DriveState, Health
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     MEMORY_IN_USE,
     is_reserve_unknown,
     with_mark,
     with_pool_mark,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.source_table import source_table
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.storage.pool_capacity import capacity, has_room_for_repair

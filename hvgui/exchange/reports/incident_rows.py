@@ -28,7 +28,7 @@ from hvgui.cluster.results.incident_text import (
     vm_line,
     vm_sentence,
 )
-from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
+from hvgui.cluster.results.recovery import ForecastStates, RecoveryForecast
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
@@ -340,7 +340,7 @@ class _VmRows:
             return (*earlier, StateSpan(SpanState.UNKNOWN, last.began_ns, None))
         return (*vm.spans, StateSpan(SpanState.UNKNOWN, last.ended_ns, None))
 
-    def _forecast_of(self, vm: VmOutage) -> ComingCourse | None:
+    def _forecast_of(self, vm: VmOutage) -> ForecastStates | None:
         if vm.vm is None or vm.recovery is not VmRecovery.WAITING:
             return None
         return self._forecast.vms.get(vm.vm)

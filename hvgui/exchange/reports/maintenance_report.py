@@ -28,7 +28,7 @@ from hvgui.cluster.results.maintenance_plan import (
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     stand_in_note,
 )
 from hvgui.cluster.rules.live_migration import (

@@ -15,13 +15,13 @@ from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import clients_sentences
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport, outcomes_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     stand_in_note,
     vms_with_stand_in,
 )
 from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hvgui.exchange.runbook.by_cmdlet import ByCmdlet, WrittenLines
+from hvgui.exchange.runbook.cmdlet_registry import CmdletRegistry, WrittenLines
 from hvgui.requests.core.powershell import quoted
 
-ADDRESS_GUARDS = ByCmdlet[str]()
+ADDRESS_GUARDS = CmdletRegistry[str]()
 
 _HOST_VLAN = "Set-VMNetworkAdapterVlan -ManagementOS"
 _REBINDS = ("Set-VMSwitch -NetAdapterName", "Set-VMSwitchTeam")

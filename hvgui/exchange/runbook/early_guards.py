@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.runbook.by_cmdlet import WrittenLines
+from hvgui.exchange.runbook.cmdlet_registry import WrittenLines
 from hvgui.exchange.runbook.guard_tables import NEEDS, VM_NEEDS
 from hvgui.exchange.runbook.guards import node_is
 from hvgui.exchange.runbook.plan import RunbookStep, with_roles_by_id

@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.corrections import with_vm_size
+from hvgui.cluster.rules.knowledge.corrected_records import with_vm_size
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.runbook.guard_tables import LEFT_BEHIND, VM_NEEDS

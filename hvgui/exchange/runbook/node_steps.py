@@ -13,8 +13,8 @@ from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_che
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.runbook import guards
-from hvgui.exchange.runbook.by_cmdlet import WrittenLines
-from hvgui.exchange.runbook.left_behind import left_behind_by
+from hvgui.exchange.runbook.cmdlet_registry import WrittenLines
+from hvgui.exchange.runbook.failure_leftovers import left_behind_by
 from hvgui.exchange.runbook.plan import (
     RunbookStep,
     unattended_commands,

@@ -17,8 +17,8 @@ from msgspec.structs import replace
 from hvgui.cluster.records.storage import TimedJob
 from hvgui.cluster.results.maintenance_plan import NightStep
 from hvgui.cluster.results.time_range import format_time_range
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.core.powershell import LITERAL_OR_COMMENT, commands_of

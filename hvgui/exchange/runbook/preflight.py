@@ -13,7 +13,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import SETS_HOSTS
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.releases.profiles import PROFILES, Profile, capabilities
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.live_migration import live_migration_default, move_type_threshold
 from hvgui.cluster.rules.versions import release_of
 from hvgui.cluster.values.ids import VmId

@@ -26,7 +26,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_p
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop, may_have_automatic_checkpoint
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import MIB, format_bytes
-from hvgui.exchange.runbook.by_cmdlet import ByCmdlet, WrittenLines
+from hvgui.exchange.runbook.cmdlet_registry import CmdletRegistry, WrittenLines
 from hvgui.exchange.runbook.import_guards import scripted_import
 from hvgui.exchange.runbook.plan import ONE
 from hvgui.exchange.runbook.step_parts import vms_in
@@ -79,7 +79,7 @@ class _OwnGuard(NamedTuple):
     in_lab: Mapping[StoragePlace, int]
 
 
-WRITES = ByCmdlet[_Write | _OwnGuard]()
+WRITES = CmdletRegistry[_Write | _OwnGuard]()
 """What the cmdlets write that create, copy, merge or enlarge a file."""
 
 

@@ -15,8 +15,8 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import MaintenancePlan, NodeTurn, Unmovable
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab
 from hvgui.cluster.values.ids import VmId
-from hvgui.exchange.runbook.foreseen_results import ForeseenResults
-from hvgui.exchange.runbook.left_behind import STOPS_VMS, stopped_by
+from hvgui.exchange.runbook.expected_results import ExpectedResults
+from hvgui.exchange.runbook.failure_leftovers import STOPS_VMS, stopped_by
 from hvgui.exchange.runbook.maintenance_steps import DRAIN, maintenance_steps
 from hvgui.exchange.runbook.node_steps import UNDO_DRAIN
 from hvgui.exchange.runbook.plan import RunbookStep, with_roles_by_id
@@ -62,7 +62,7 @@ class StandaloneSteps:
         self._last_vm_id = first.last_vm_id
         self._is_placed = True
         self._stopped: list[VmId] = []
-        self._results = ForeseenResults()
+        self._results = ExpectedResults()
 
     def of(self, requests: Iterable[RequestInLab]) -> Iterator[RunbookStep]:
         """Yield the steps of requests, in their order."""
@@ -75,7 +75,7 @@ class StandaloneSteps:
         So if several change one VM, or the cluster itself, the first of these steps gets the guards of all.
         """
         cluster = self._with_real_ids(requests)
-        self._results = ForeseenResults()
+        self._results = ExpectedResults()
         steps: list[RunbookStep] = []
         first_step_on: dict[VmId | None, int] = {}
         for made in requests:

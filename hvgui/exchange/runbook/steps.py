@@ -23,11 +23,11 @@ from hvgui.exchange.runbook import (  # noqa: F401  they register their guards
 )
 from hvgui.exchange.runbook.add_disk_guards import commands_with_cleanup
 from hvgui.exchange.runbook.address_guards import ADDRESS_GUARDS
-from hvgui.exchange.runbook.by_cmdlet import WrittenLines
-from hvgui.exchange.runbook.by_request import ByRequest
+from hvgui.exchange.runbook.cmdlet_registry import WrittenLines
+from hvgui.exchange.runbook.failure_leftovers import STOPS_VMS, left_behind_by
 from hvgui.exchange.runbook.folder_parameters import with_folder_parameters
-from hvgui.exchange.runbook.left_behind import STOPS_VMS, left_behind_by
-from hvgui.exchange.runbook.no_way_back import guards_of, known_obstacles
+from hvgui.exchange.runbook.irreversible_guards import guards_of, known_obstacles
+from hvgui.exchange.runbook.manual_cluster_commands import NEEDS_OTHER_WINDOW, in_other_window
 from hvgui.exchange.runbook.node_steps import (
     drain_step,
     draining_by_hand,
@@ -38,7 +38,6 @@ from hvgui.exchange.runbook.node_steps import (
     storage_mode_step,
     taking_out,
 )
-from hvgui.exchange.runbook.other_window import NEEDS_OTHER_WINDOW, in_other_window
 from hvgui.exchange.runbook.plan import (
     RunbookStep,
     StepForecast,
@@ -46,6 +45,7 @@ from hvgui.exchange.runbook.plan import (
     unattended_commands,
     with_roles_by_id,
 )
+from hvgui.exchange.runbook.request_registry import RequestRegistry
 from hvgui.exchange.runbook.space_guards import space_guards
 from hvgui.exchange.runbook.step_parts import arc_warnings, role_ids, vms_in, with_hosts
 from hvgui.exchange.runbook.switch_parameters import with_switch_parameters
@@ -72,7 +72,7 @@ from hvgui.requests.failover.quorum import FailWitnessShare, ForceQuorum, Restor
 from hvgui.requests.failover.repairs import RestoreLater
 from hvgui.requests.failover.resiliency import ClearQuarantine
 from hvgui.requests.health.risks import AcceptRisk
-from hvgui.requests.migration.corrections import EnterMigrationTime
+from hvgui.requests.migration.correct_migration_time import EnterMigrationTime
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -85,7 +85,7 @@ from hvgui.requests.network.cluster_networks import (
     SetLinkLatency,
     SetLinkSpeed,
 )
-from hvgui.requests.nodes.corrections import CorrectNodeMemory, CorrectNodeProcessors
+from hvgui.requests.nodes.correct_hardware import CorrectNodeMemory, CorrectNodeProcessors
 from hvgui.requests.nodes.drain_before_stop import drains_before_stop
 from hvgui.requests.nodes.failures import (
     CrashClusterService,
@@ -111,7 +111,7 @@ from hvgui.requests.nodes.pause_and_drain import (
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownNode, StartCluster
-from hvgui.requests.storage.corrections import (
+from hvgui.requests.storage.correct_speed_and_space import (
     CorrectDriveSpace,
     CorrectSanSpeed,
     CorrectVolumeSize,
@@ -139,7 +139,7 @@ from hvgui.requests.storage.sans import (
     SetPathSpeed,
     SetSanLatency,
 )
-from hvgui.requests.vms.corrections import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
+from hvgui.requests.vms.correct_size_and_writes import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
 from hvgui.requests.vms.lifecycle import (
     DeleteSavedState,
     PauseVm,
@@ -193,9 +193,9 @@ CHOSEN_BY_CLUSTER: tuple[type[Request], ...] = (
     *(DrainNode, PatchNodes, StopClusterService, ShutDownNode, StartCluster, *DRAINED_BY_HAND),
 )
 """After these requests, VMs may be on different nodes than in the rehearsal, because the cluster places them."""
-_STATES_BEFORE = ByRequest[[Cluster, bool], str]()
+_STATES_BEFORE = RequestRegistry[[Cluster, bool], str]()
 """The states of nodes, roles and volumes that a request needs. The flag is `is_placed` of `step_of`."""
-_STATES_AFTER = ByRequest[[Cluster], str]()
+_STATES_AFTER = RequestRegistry[[Cluster], str]()
 """The states that a request leads to. The functions of both tables get the cluster as it is before the request."""
 
 

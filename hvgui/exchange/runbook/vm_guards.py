@@ -41,7 +41,7 @@ from hvgui.exchange.runbook.guards import (
 from hvgui.exchange.runbook.plan import ONE
 from hvgui.requests.checks.automatic_checkpoints import IS_AUTOMATIC
 from hvgui.requests.checks.memory_checks import rounded_settings
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     ENTERABLE,
     confirmed_keys,
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.tables.any_table import copies_of
+from hvgui.exchange.tables.generic_table import copies_of
 from hvgui.exchange.tables.headings import ColumnMeaning
 from hvgui.exchange.tables.questions import TableQuestions
 from hvgui.exchange.tables.row_values import RowReader, VmRow

@@ -1,7 +1,7 @@
 """What the headings of a list of VMs mean.
 
 Get-VM, Virtual Machine Manager, PowerCLI and handwritten tables use different names for the same thing. Known headings
-come first; the others are recognized by their form. No verdict depends on these lists being complete: `other_columns`
+come first; the others are recognized by their form. No verdict depends on these lists being complete: `unused_columns`
 asks about what they leave out.
 """
 
@@ -150,7 +150,7 @@ def _candidates(field: ColumnMeaning, known: list[str], headings: Sequence[str])
         candidates += [heading for heading in matching_headings if not _is_count(heading, field)]
     candidates += [heading for heading in headings if _key(heading) == _LAST_RESORT.get(field)]
     if field is ColumnMeaning.VCPUS and any(_key(heading).endswith("persocket") for heading in headings):
-        # `other_columns` then offers to multiply them.
+        # `unused_columns` then offers to multiply them.
         candidates += [heading for heading in headings if re.fullmatch("(?:num|numberof|v?cpu)?sockets", _key(heading))]
     return candidates
 

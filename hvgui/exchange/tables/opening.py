@@ -31,11 +31,11 @@ from hvgui.exchange.files.csv_files import AmbiguousNumberError, NotCsvError, fi
 from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8, detect_encoding
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.recognition import FileKind
-from hvgui.exchange.tables.any_table import best_of, load_rows
 from hvgui.exchange.tables.custom_columns import with_custom_columns
-from hvgui.exchange.tables.free_memory import check_free_memory, out_of_memory_as_sentence
+from hvgui.exchange.tables.generic_table import best_of, load_rows
 from hvgui.exchange.tables.headings import ColumnMeaning, guess_columns, known_headings
 from hvgui.exchange.tables.json_lists import JsonTable
+from hvgui.exchange.tables.out_of_memory import check_free_memory, out_of_memory_as_sentence
 from hvgui.exchange.tables.questions import Answers, TableQuestions
 from hvgui.exchange.tables.row_kinds import hosts_instead_of_vms, is_export_of_hosts, is_sheet_of_hosts
 from hvgui.exchange.tables.rvtools import (

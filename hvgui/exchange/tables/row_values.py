@@ -1,6 +1,6 @@
 """Reads what each row of a list of VMs says: its processors, memory, disks and state.
 
-`cells` reads the columns that are selected, and `other_columns` finds those that count as well.
+`cells` reads the columns that are selected, and `unused_columns` finds those that count as well.
 """
 
 from __future__ import annotations
@@ -23,7 +23,6 @@ from hvgui.exchange.tables.headings import (
     is_one_disk,
     words_of,
 )
-from hvgui.exchange.tables.other_columns import OtherColumns, ReadSoFar, growth_factors, vm_counts, what_grows
 from hvgui.exchange.tables.questions import (
     BOTH,
     STORAGE,
@@ -42,6 +41,7 @@ from hvgui.exchange.tables.table import (
     uses_memory,
     without_zero_decimals,
 )
+from hvgui.exchange.tables.unused_columns import OtherColumns, ReadSoFar, growth_factors, vm_counts, what_grows
 
 Places = Mapping[ColumnMeaning, int]
 _MAX_STATES_ASKED = 8

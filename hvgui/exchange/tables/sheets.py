@@ -16,11 +16,10 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.files.csv_files import first_full_row
 from hvgui.exchange.findings import MEMORY_ASSUMED, PROCESSORS_ASSUMED, Finding, Findings
 from hvgui.exchange.tables import table as limits
-from hvgui.exchange.tables.any_table import read_rows
 from hvgui.exchange.tables.cells import Cells
+from hvgui.exchange.tables.generic_table import read_rows
 from hvgui.exchange.tables.headings import ColumnMeaning, Mapped, guess_columns, is_list_of_vms, words_of
 from hvgui.exchange.tables.loads import load_columns, load_title, read_loads
-from hvgui.exchange.tables.other_columns import is_beyond_overhead
 from hvgui.exchange.tables.partial_lists import why_sheet_is_partial
 from hvgui.exchange.tables.questions import BOTH, STORAGE, TableQuestions, some_of, with_missing_values
 from hvgui.exchange.tables.row_kinds import host_heading, hosts_instead_of_vms, why_not_vms
@@ -38,6 +37,7 @@ from hvgui.exchange.tables.table import (
     too_many_rows,
     unit_of,
 )
+from hvgui.exchange.tables.unused_columns import is_beyond_overhead
 
 SHEET_OPTIONS = READ, UNUSED = ("vms", "unused")
 """The answers about a sheet."""

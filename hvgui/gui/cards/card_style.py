@@ -7,7 +7,7 @@ from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.values.marks import with_short_marks
+from hvgui.cluster.values.assumed_marker import with_short_marks
 from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import Colors, colors
 

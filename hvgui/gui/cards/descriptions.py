@@ -11,10 +11,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.knowledge.assumed_figures import CPU_USAGE, MEMORY_DEMAND, MEMORY_IN_USE, is_reserve_unknown
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import CPU_USAGE, MEMORY_DEMAND, MEMORY_IN_USE, is_reserve_unknown
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.migration_lines import migration_line
 from hvgui.gui.model.cluster_view import ClusterView

@@ -10,7 +10,7 @@ from PySide6.QtGui import QColor, QKeyEvent, QPainter, QPaintEvent, QPen, QPolyg
 from PySide6.QtWidgets import QAbstractButton, QSizePolicy, QWidget
 
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.values.marks import with_short_marks
+from hvgui.cluster.values.assumed_marker import with_short_marks
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, faded, text_width, write
 from hvgui.gui.style.translate import tr
 

@@ -15,12 +15,12 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.assumed_figures import CPU_USAGE, candidates_for, is_reserve_unknown
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import CPU_USAGE, candidates_for, is_reserve_unknown
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import stays_until_ns
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.cards.card_style import NO_SHADE
 from hvgui.gui.cards.descriptions import last_known_lines, lines_about

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.picture import MigrationLine
 from hvgui.gui.model.cluster_view import ClusterView

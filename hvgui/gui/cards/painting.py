@@ -9,7 +9,7 @@ from PySide6.QtGui import QBrush, QColor, QFontMetrics, QPainter, QPen
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.values.marks import with_short_marks
+from hvgui.cluster.values.assumed_marker import with_short_marks
 from hvgui.gui.cards.card_style import (
     CENTER,
     JOB_SHADE,

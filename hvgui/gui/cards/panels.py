@@ -44,7 +44,7 @@ def paint_panel(widget: QWidget, *, is_marked: bool = False) -> None:
     painter.end()
 
 
-class PageGround(QWidget):
+class PageBackground(QWidget):
     """What lies behind the panels."""
 
     def paintEvent(self, event: QPaintEvent) -> None:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.looks.look import Look
 from hvgui.gui.model.objects import Kind

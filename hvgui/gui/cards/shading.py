@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     MEMORY_DEMAND,
     rests_on_stand_in,
     vms_with_stand_in,

@@ -13,7 +13,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.knowledge.figures import candidates_for
+from hvgui.cluster.rules.knowledge.assumed_figures import candidates_for
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.cards.picture import VmTile
@@ -22,7 +22,7 @@ from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.looks.any_object import vm_looks_on
 from hvgui.gui.model.looks.look import Look
-from hvgui.gui.model.looks.starving import as_starving
+from hvgui.gui.model.looks.memory_shortage import as_starving
 
 _Entry = tuple[VirtualMachine, VmTile, bool]
 """A VM with its tile, and whether the tile is drawn in the node's memory."""

@@ -22,7 +22,6 @@ from hvgui.cluster.rules.storage.pool_health import present_outage
 from hvgui.cluster.rules.storage.storage_access import Access, needed_disks, volume_access, volume_state
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.gui.details.job_status import cancel_buttons_of_tasks, resume_buttons, with_progress_of_task
-from hvgui.gui.details.line_jobs import line_jobs_of
 from hvgui.gui.details.outage_repairs import actions_to_make_room
 from hvgui.gui.details.outage_status import outage_in_progress, outage_result
 from hvgui.gui.details.page_jobs import (
@@ -45,6 +44,7 @@ from hvgui.gui.details.status import (
     span,
     time_until,
 )
+from hvgui.gui.details.status_line_jobs import line_jobs_of
 from hvgui.gui.details.step_status import real_step_status
 from hvgui.gui.details.stopped_cluster import shut_down
 from hvgui.gui.jobs.phase import phase_of_task
@@ -280,7 +280,7 @@ def _status_of_vm(cluster_view: ClusterView, ref: Ref, ended: Task | None, shown
         return result
     has_trouble = vm.id in cluster_view.starving or look_of(cluster, ref).trouble is not None
     if has_trouble and not result.rating.is_trouble:
-        return None  # Its calm status tells of that.
+        return None  # Its idle status tells of that.
     if vm.state.holds_memory or StartVm(vm.id).refusals(cluster):
         return result
     return replace(result, actions=(StatusAction(tr("Start"), "vm.start", (ref,)), *result.actions))

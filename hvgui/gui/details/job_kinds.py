@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.tasks import Operation, Task
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.lazy_dialogs import import_named
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job

@@ -12,8 +12,8 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.brief import Brief, Countdown, as_sentence
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.details.line_jobs import line_jobs_of
 from hvgui.gui.details.status import CANCEL_JOB, SHOW_JOB, Status, StatusAction, joined, skip_action, time_until
+from hvgui.gui.details.status_line_jobs import line_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.running import progress_of
 from hvgui.gui.model.cluster_view import ClusterView

@@ -21,7 +21,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref, vm_ref
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.incidents.tracked import Outage
+from hvgui.lab.incidents.tracked_incidents import Outage
 from hvgui.lab.messages.old_events import failed_objects
 from hvgui.requests.checks.storage_checks import full_place
 from hvgui.requests.core.request import Request

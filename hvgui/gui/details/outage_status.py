@@ -20,7 +20,6 @@ from hvgui.cluster.rules.quorum import stays_until_ns
 from hvgui.cluster.rules.storage.storage_access import Access, disk_access, has_failed, needed_disks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.gui.details.line_jobs import line_jobs_of
 from hvgui.gui.details.outage_repairs import OpenRepairs, node_troubles, repairs_of, with_space_repairs
 from hvgui.gui.details.status import (
     Status,
@@ -35,15 +34,16 @@ from hvgui.gui.details.status import (
     skip_action,
     span,
 )
+from hvgui.gui.details.status_line_jobs import line_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import is_pending, shows_unmonitored
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
 from hvgui.gui.model.remaining_troubles import remaining_troubles
-from hvgui.gui.model.shown_account import ToldIncident
+from hvgui.gui.model.shown_incidents import CachedIncident
 from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.incident_log import is_restarting
-from hvgui.lab.incidents.tracked import Outage
+from hvgui.lab.incidents.tracked_incidents import Outage
 from hvgui.requests.checks.storage_checks import storage_pause_seconds
 from hvgui.requests.verdicts.network_statements import without_network
 
@@ -330,7 +330,7 @@ def _present_text(affected: AffectedVms) -> str:
     )
 
 
-def _vm_text(cluster: Cluster, incident: ToldIncident, vm_id: VmId) -> str:
+def _vm_text(cluster: Cluster, incident: CachedIncident, vm_id: VmId) -> str:
     vm = cluster.vms[vm_id]
     if vm_id in incident.waiting and (is_pending(vm) or _has_made_room(vm)) and vm.task is None:
         return joined(_vm_sentence_of(incident, vm), tr("It is waiting to start."))
@@ -343,7 +343,7 @@ def _vm_text(cluster: Cluster, incident: ToldIncident, vm_id: VmId) -> str:
     return tr("{vm} is running without its disks.", vm=vm.name)
 
 
-def _vm_sentence_of(incident: ToldIncident, vm: VirtualMachine) -> str:
+def _vm_sentence_of(incident: CachedIncident, vm: VirtualMachine) -> str:
     """Return the account's sentence on a VM, with the name that the VM has now."""
     return vm_sentence(replace(incident.vms[vm.id], name=vm.name))
 
@@ -511,7 +511,7 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     return _led_by_failure_job(view, outage, ref, result)
 
 
-def _result(view: ClusterView, outage: Outage, incident: ToldIncident, ref: Ref) -> Status:
+def _result(view: ClusterView, outage: Outage, incident: CachedIncident, ref: Ref) -> Status:
     cluster = view.cluster
     repairs = view.incidents.of_outage(repairs_of, outage)
     effect, lost = _effect(view, outage, incident, ref)
@@ -549,7 +549,7 @@ def _result(view: ClusterView, outage: Outage, incident: ToldIncident, ref: Ref)
     return replace(result, text=joined(text, tr("The failure has been resolved.")))
 
 
-def _has_result(view: ClusterView, outage: Outage, incident: ToldIncident, ref: Ref) -> bool:
+def _has_result(view: ClusterView, outage: Outage, incident: CachedIncident, ref: Ref) -> bool:
     if ref.kind is Kind.VM:
         return ref.vm in incident.vms and ref.vm not in incident.waiting
     if incident.waiting or not _concerns(view.cluster, ref, view.incidents.of_outage(repairs_of, outage).refs):
@@ -557,7 +557,7 @@ def _has_result(view: ClusterView, outage: Outage, incident: ToldIncident, ref: 
     return not (view.incidents.of_outage(_affected, outage).vms or any(map(_is_in_doubt, view.cluster.nodes.values())))
 
 
-def _effect(view: ClusterView, outage: Outage, incident: ToldIncident, ref: Ref) -> tuple[str, int]:
+def _effect(view: ClusterView, outage: Outage, incident: CachedIncident, ref: Ref) -> tuple[str, int]:
     """Return what became of one VM or of all, and of their clients, with the number of lost connections."""
     if not incident.account.vms:
         return incident.effect, 0

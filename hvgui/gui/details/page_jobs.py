@@ -30,8 +30,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.job_status import job_status
-from hvgui.gui.details.line_jobs import is_for_several_vms, line_jobs_of
 from hvgui.gui.details.status import Status, StatusAction, sentence, skip_action
+from hvgui.gui.details.status_line_jobs import is_for_several_vms, line_jobs_of
 from hvgui.gui.jobs.lookup import DRAIN_REQUESTS, has_job, latest_drain, latest_work_on
 from hvgui.gui.jobs.running import own_operations
 from hvgui.gui.model.cluster_view import ClusterView
@@ -39,7 +39,7 @@ from hvgui.gui.model.drain_progress import DrainProgress
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import tr
-from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance
+from hvgui.lab.incidents.tracked_incidents import DrainIncident, Incident, Maintenance
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job

@@ -10,8 +10,8 @@ from PySide6.QtCore import QObject, Qt, Signal
 from PySide6.QtWidgets import QStackedWidget, QTabBar, QTabWidget, QWidget
 
 from hvgui.cluster.records.sources import Input
-from hvgui.gui.cards.panels import PageGround
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.cards.panels import PageBackground
+from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
 from hvgui.gui.details.object_tabs import tabs_of
@@ -41,7 +41,7 @@ from hvgui.gui.tables.stored_files import StoredFileTable, table_for
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import discard, push_button, vbox, with_name
-from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
+from hvgui.gui.widgets.error_overlay import ErrorOverlay, is_part_of
 
 if TYPE_CHECKING:
     from hvgui.gui.cards.painted_chart import PaintedChart
@@ -91,14 +91,14 @@ class DetailsPane(QWidget):
         self._cluster_view = cluster_view
         self._ref = Ref(Kind.CLUSTER)
         self._kind: Kind | None = None
-        self._error_cover: ErrorCover | None = None
+        self._error_cover: ErrorOverlay | None = None
         """Takes the place of the current tab while an error has stopped it."""
         self.tabs = with_name(QTabWidget(self), "details tabs", tr("Details"))
         self.tabs.setTabBarAutoHide(True)
         self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         # Tabs are created in their final parent, because Qt would style everything in them again after a move.
         tab_parent = self._tab_parent = self.tabs.findChild(QStackedWidget) or self
-        self._above_page = PageGround(tab_parent)
+        self._above_page = PageBackground(tab_parent)
         self._status_line: StatusLine | None = None
         self._models: dict[str, RecordTable] = {}
         self.tables: dict[str, TableView] = {}
@@ -583,7 +583,7 @@ class DetailsPane(QWidget):
         again = push_button(tr("Try again"), "try page again", self._try_again)
         report = push_button(tr("Problem report..."), "problem report", self._context.window.show_report)
         sentence = tr("This page has stopped because of an error in hvgui. The other pages still work.")
-        self._error_cover = ErrorCover(sentence, (again, report), self._tab_parent)
+        self._error_cover = ErrorOverlay(sentence, (again, report), self._tab_parent)
         self._error_cover.lower()  # The status line goes on.
 
     def _try_again(self) -> None:

@@ -11,20 +11,20 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.corrections import memory_writes
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
+from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.corrected_records import memory_writes
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import last_known_of
 from hvgui.cluster.rules.live_migration import live_migration_default
 from hvgui.cluster.rules.network.switches import every_switch, switch_kind_on
 from hvgui.cluster.rules.storage.pool_capacity import max_nodes
 from hvgui.cluster.rules.versions import platform_product, system_of
 from hvgui.cluster.rules.vms.dynamic_memory import why_it_stands
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
 from hvgui.gui.details.node_drives import drive_rows
 from hvgui.gui.details.unread_rows import with_unread_marked

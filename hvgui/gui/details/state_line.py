@@ -11,11 +11,11 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
     with_pool_mark,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import last_known_of
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage.pool_capacity import capacity

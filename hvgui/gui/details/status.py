@@ -22,7 +22,7 @@ from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
-from hvgui.lab.incidents.tracked import Incident
+from hvgui.lab.incidents.tracked_incidents import Incident
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFix
@@ -98,7 +98,7 @@ class Status(msgspec.Struct, frozen=True):
 
     @property
     def headline(self) -> str:
-        """The title as a sentence. That of a job or a calm object may begin with a name, which keeps its spelling."""
+        """The title as a sentence. That of a job or an idle object may begin with a name, which keeps its spelling."""
         if self.is_calm or self.job is not None:
             return _with_period(self.title.strip())
         return sentence(self.title)

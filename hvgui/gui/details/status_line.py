@@ -13,11 +13,11 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.cards.panels import ShareBar
-from hvgui.gui.details.calm_status import CalmStatus
 from hvgui.gui.details.current_status import status_of, with_offered_actions
-from hvgui.gui.details.line_jobs import line_jobs_of
+from hvgui.gui.details.idle_status import IdleStatus
 from hvgui.gui.details.status import CANCEL_JOB, NOTHING_TO_SAY, SKIP, Status, StatusAction
 from hvgui.gui.details.status_details import StatusDetails, enable_action
+from hvgui.gui.details.status_line_jobs import line_jobs_of
 from hvgui.gui.features.overview.top_line import StatusItemRow
 from hvgui.gui.model.cluster_view import REFRESH_MS, ClusterView, Refresh
 from hvgui.gui.model.job_clock import job_clock_of
@@ -80,7 +80,7 @@ class StatusLine(QFrame):
         self._actions: tuple[StatusAction, ...] = ()
         self.buttons: tuple[QPushButton, ...] = ()
         self.details: StatusDetails | None = None
-        self.calm = CalmStatus(cluster_view, self)
+        self.calm = IdleStatus(cluster_view, self)
         self._lay_out()
         self._show(None)
         cluster_view.refreshed.connect(self.follow)
@@ -282,7 +282,7 @@ class StatusLine(QFrame):
         self.account_link.setVisible(bool(status.incident_key))
         self._close.setVisible(status.result_ns is not None)
         self.setAccessibleName(status.words)
-        # A calm line changes with each selection, and is no news.
+        # An idle line changes with each selection, and is no news.
         self._announcer.follow(status.summary or status.words, status.tone, status.words if is_colored else "")
         self._fit_buttons()
         if self.details is not None and self.details.isVisible():

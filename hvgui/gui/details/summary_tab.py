@@ -12,7 +12,7 @@ from PySide6.QtWidgets import QFrame, QLabel, QScrollArea, QSizePolicy, QVBoxLay
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.vm_findings import VmFindings
 from hvgui.gui.details.vm_outages import VmOutagesCard
@@ -60,7 +60,7 @@ class SummaryTab(QScrollArea):
         self._sections: tuple[Section, ...] = ()
         self._kind: Kind | None = None
         self._building = Slices("build summary", self, steps=1)
-        self._content = PageGround(self.viewport())
+        self._content = PageBackground(self.viewport())
         self._column = vbox(margins=(16, 0, 16, 12), spacing=12)
         self._column.addStretch()  # Keeps the rest at the top until there are cards.
         self._content.setLayout(self._column)

@@ -16,19 +16,19 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_DEMAND,
     MEMORY_IN_USE,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import vms_on_switch
 from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_starving
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import (
     format_bytes,
     format_compared_bytes,

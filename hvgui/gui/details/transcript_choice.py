@@ -17,7 +17,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, spring, vbox
 from hvgui.gui.widgets.file_dialogs import ask_files
 from hvgui.gui.widgets.worker_thread import BackgroundWork, error_sentence
-from hvgui.requests.storage.corrections import EnterJobTime
+from hvgui.requests.storage.correct_speed_and_space import EnterJobTime
 
 _TITLES = {
     StorageJob.ZEROS: "Fixed disk on {volume}",

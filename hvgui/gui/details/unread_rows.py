@@ -6,7 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.knowledge.facts import Fact, unread_names
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.model.objects import Kind, Ref, record_of
 from hvgui.gui.style.translate import tr
 

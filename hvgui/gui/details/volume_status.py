@@ -9,8 +9,8 @@ from hvgui.gui.details.status import FIX, SHOW_FINDING, Status, StatusAction, ca
 from hvgui.gui.features.storage.volume.answer import volume_answer
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.space.reach import StorageReach, lun_reach, volume_reach
 from hvgui.gui.space.space_parts import SpacePicture
+from hvgui.gui.space.storage_paths import StorageReach, lun_reach, volume_reach
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.stored_files import storage_place_at
 from hvgui.requests.health.report import HealthFinding

@@ -21,7 +21,7 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QMenu, QSizePolicy, QSpacerItem, QWidget
 
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.graphs.axes import (
     AxisOrigin,
     AxisScale,
@@ -42,7 +42,7 @@ from hvgui.gui.graphs.readout import LineReading, Readout
 from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, decimate, gap_moments, with_breaks
 from hvgui.gui.graphs.time_axis import TimeAxis, TimeSpan, fitted, magnified
 from hvgui.gui.graphs.zoom_note import ZoomNote
-from hvgui.gui.graphs.zoomed_lines import KeptPast, cut_to
+from hvgui.gui.graphs.zoomed_lines import ZoomedLines, cut_to
 from hvgui.gui.model.scheduling import PreloadedCall
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import text_scale
@@ -122,7 +122,7 @@ class Chart(Graph, QWidget):
         self._scale = scale_for(style.quantity, style.min_top)
         self._shown: Drawing | None = None
         """The drawing, or what a zoom shows of it and of earlier ones."""
-        self._kept: KeptPast | None = None
+        self._kept: ZoomedLines | None = None
         self.axis = TimeAxis()
         self.axis.add(self)
         # These are made when they are first needed, so that a dialog opens sooner.
@@ -239,7 +239,7 @@ class Chart(Graph, QWidget):
             return
         if self.axis.zoom is not None:
             if self._kept is None:
-                self._kept = KeptPast()
+                self._kept = ZoomedLines()
             start, end = self.axis.zoom
             with_past = self._kept.extend(drawing, self._past_line_names())
             self._shown = replace(with_past, start_seconds=start, end_seconds=end)

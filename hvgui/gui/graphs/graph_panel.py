@@ -12,7 +12,7 @@ from PySide6.QtWidgets import QComboBox, QMenu, QToolButton, QWidget
 
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.chart_gallery import ChartGallery
 from hvgui.gui.graphs.graph_menu import fill_graph_menu
@@ -36,7 +36,7 @@ _LONG_SPANS_SECONDS = (86_400.0, 7 * 86_400.0, math.inf)
 """Further spans, for a followed cluster that is being recorded. They end at the beginning of the recording."""
 
 
-class GraphPanel(PageGround):
+class GraphPanel(PageBackground):
     """A row of controls above charts. Subclasses update the charts in `refresh`, which isn't called while hidden."""
 
     def __init__(self, bridge: Bridge, title: str, parent: QWidget | None = None) -> None:

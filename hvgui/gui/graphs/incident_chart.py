@@ -18,14 +18,14 @@ from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_rows import IncidentRow, incident_rows
 from hvgui.gui.graphs.graph import GraphTable
 from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
-from hvgui.gui.graphs.spot_chart import SpotChart, SpotIndex
+from hvgui.gui.graphs.report_chart import ReportChart, SpotIndex
 from hvgui.gui.model.objects import Ref, node_ref, vm_ref
 from hvgui.gui.style.translate import tr
 
 _MIN_WIDTH = 280
 
 
-class IncidentChartView(SpotChart):
+class IncidentChartView(ReportChart):
     """The chart of an incident.
 
     Its height follows from its rows and `min_height`, and it's hidden without any. Opening a row emits its VM or node.

@@ -13,13 +13,13 @@ from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsSim
 
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.axes import AxisOrigin, Clock, Quantity, Ticks
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.graphs.curve_item import MomentItem
-from hvgui.gui.graphs.label_room import LabelRoom
+from hvgui.gui.graphs.label_placement import LabelPlacer
 from hvgui.gui.graphs.plot import (
     EMPTY_LINE,
     ChartStyle,
@@ -535,7 +535,7 @@ class _LivePlot(Plot):
     def labels(self) -> list[PlotLabel]:
         return super().labels() + [label for _, label in self._limit_items if label.item.isVisible()]
 
-    def _place_labels(self, bands: tuple[ShadedBand, ...], room: LabelRoom) -> None:
+    def _place_labels(self, bands: tuple[ShadedBand, ...], room: LabelPlacer) -> None:
         """Add the limits that are within the axis."""
         super()._place_labels(bands, room)
         start, end, top = self._range

@@ -13,13 +13,13 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import Lun, San, Volume
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_DEMAND,
     MEMORY_IN_USE,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.panels import Panel

@@ -12,7 +12,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import MigrationTimings
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
 from hvgui.cluster.values.ids import NodeId, VmId

@@ -14,7 +14,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     MEMORY_DEMAND,
     MEMORY_IN_USE,
     with_mark,

@@ -9,7 +9,7 @@ from PySide6.QtCore import QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QFont, QFontMetricsF, QPainter, QPainterPath, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, PAGE_BYTES, format_bytes, format_seconds
 from hvgui.gui.cards.painted_chart import write
 from hvgui.gui.graphs.axes import Quantity, labels_in_one_unit, log_grid_lines

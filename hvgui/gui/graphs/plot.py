@@ -22,7 +22,7 @@ from hvgui.gui.graphs.axes import Clock, Quantity, Ruler, Ticks
 from hvgui.gui.graphs.colors import ColorRole, band_color, fill_color, grid_color, line_color, stack_color
 from hvgui.gui.graphs.curve_item import REACH_PIXELS, CurveItem
 from hvgui.gui.graphs.flat_painting import paint_flat
-from hvgui.gui.graphs.label_room import LabelRoom
+from hvgui.gui.graphs.label_placement import LabelPlacer
 from hvgui.gui.graphs.plot_label import PlotLabel
 from hvgui.gui.graphs.repainting import move_line, repaint_old_place
 from hvgui.gui.graphs.ring_buffers import Series
@@ -247,10 +247,10 @@ class Plot:
         self._labels_basis = basis
         size = QSizeF(self.columns, max(1, self.canvas.height()))
         self._label_spans = []
-        self._place_labels(bands, LabelRoom(self._bounds, size, self._lines_to_avoid()))
+        self._place_labels(bands, LabelPlacer(self._bounds, size, self._lines_to_avoid()))
         self._label_spans += [label.span for label in self.labels()]
 
-    def _place_labels(self, bands: tuple[ShadedBand, ...], room: LabelRoom) -> None:
+    def _place_labels(self, bands: tuple[ShadedBand, ...], room: LabelPlacer) -> None:
         while len(self._bands) < len(bands):
             self._bands.append(_BandItems(self._box))
         if self._bounds.width() <= 0:
@@ -311,7 +311,7 @@ class _BandItems:
         self.is_dominant = False
         """Whether the band is wide, and has the strong color of a blackout or a stall."""
 
-    def show(self, band: ShadedBand, bounds: QRectF, room: LabelRoom, grid: Sequence[float], font: QFont) -> None:
+    def show(self, band: ShadedBand, bounds: QRectF, room: LabelPlacer, grid: Sequence[float], font: QFont) -> None:
         """Place the band in the visible span, at least a few pixels wide.
 
         A step's label is omitted if it doesn't fit.

@@ -9,7 +9,7 @@ from PySide6.QtCore import QPointF, QRectF, QSizeF, Qt
 from PySide6.QtGui import QBrush, QColor, QFont, QTransform
 from PySide6.QtWidgets import QGraphicsRectItem, QGraphicsSimpleTextItem
 
-from hvgui.gui.graphs.label_room import LabelRoom
+from hvgui.gui.graphs.label_placement import LabelPlacer
 from hvgui.gui.graphs.repainting import repaint_old_place
 
 _DEPTH = -2
@@ -70,7 +70,7 @@ class PlotLabel:
         self._place = None
 
     def place_in_band(
-        self, room: LabelRoom, left: float, right: float, grid: Sequence[float], *, may_leave: bool
+        self, room: LabelPlacer, left: float, right: float, grid: Sequence[float], *, may_leave: bool
     ) -> None:
         """Show the label as high as possible between two pixels, or if it `may_leave`, beside them.
 
@@ -97,7 +97,7 @@ class PlotLabel:
 
         self._settle(room, lefts, choices(), basis=(len(lefts), tuple(grid)), is_optional=not may_leave)
 
-    def place_at_level(self, room: LabelRoom, value: float, now_seconds: float) -> None:
+    def place_at_level(self, room: LabelPlacer, value: float, now_seconds: float) -> None:
         """Show the label as far left as possible above a horizontal line, because curves stay below a maximum."""
         width = self._size.width()
         last_left = max(_GAP, room.size.width() - width - _GAP)
@@ -117,7 +117,7 @@ class PlotLabel:
 
     def _settle(
         self,
-        room: LabelRoom,
+        room: LabelPlacer,
         lefts: Sequence[float],
         choices: Iterator[tuple[_Place, Sequence[float]]],
         basis: object,
@@ -148,7 +148,7 @@ class PlotLabel:
             return
         self._move_to(room, area_of(self._place))
 
-    def _move_to(self, room: LabelRoom, area: QRectF) -> None:
+    def _move_to(self, room: LabelPlacer, area: QRectF) -> None:
         room.take(area)
         # An item that is moved is painted again, even if it ends up where it was.
         if room.corner != self.item.pos():

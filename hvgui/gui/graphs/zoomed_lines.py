@@ -15,7 +15,7 @@ _MAX_KEPT_POINTS = 20_000
 """A zoom that is left alone for hours keeps what it shows, and has a gap after that."""
 
 
-class KeptPast:
+class ZoomedLines:
     """Joins each drawing to the earlier ones, for as long as a chart is zoomed."""
 
     def __init__(self) -> None:

@@ -18,7 +18,7 @@ from hvgui.gui.model.terms import local_ns
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView, detail_text
 from hvgui.gui.widgets.controls import Button, popup_menu
-from hvgui.gui.widgets.guess_line import GuessLine
+from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
 
 _MAX_TITLES = 2
 
@@ -65,7 +65,7 @@ def describe_origin(job: Job[Any]) -> str:
 def result_sheet(caption: ResultCaption, answer: AnswerView) -> Sheet:
     """Return the picture. It also has the remarks for which the dialog has no room."""
     remarks = [f"•  {remark.text}" for remark in answer.brief.remarks]
-    pictures = [part for part in answer.parts_below_band() if not isinstance(part, GuessLine)]
+    pictures = [part for part in answer.parts_below_band() if not isinstance(part, UncertaintyNote)]
     return Sheet([*caption, answer.banner, *_doubts(answer), *pictures, *remarks])
 
 
@@ -83,7 +83,7 @@ def _answer_lines(brief: Brief) -> list[str]:
 
 def _doubts(answer: AnswerView) -> list[str]:
     """Return why a time is a range, without the links that only work in the dialog."""
-    ranges = (part.time_range for part in answer.parts_below_band() if isinstance(part, GuessLine))
+    ranges = (part.time_range for part in answer.parts_below_band() if isinstance(part, UncertaintyNote))
     return [time_range.explanation for time_range in ranges if time_range is not None]
 
 

@@ -17,7 +17,7 @@ from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import finish_assemblies
+from hvgui.gui.commands.lazy_dialogs import finish_assemblies
 from hvgui.gui.jobs.button_row import JobButtons
 from hvgui.gui.jobs.button_states import ButtonStates, button_states_of
 from hvgui.gui.jobs.copy_result import CopyResultButton, ResultCaption, describe_origin, describe_requests
@@ -27,8 +27,8 @@ from hvgui.gui.jobs.keys import HistoryKeys
 from hvgui.gui.jobs.next_step import NextStep, extending, place_out_of_space, resuming_vms
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.rated_answer import rated_answer
-from hvgui.gui.jobs.refusals.cures import CuringDialog, CuringJob
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, above_picture, first_refused
+from hvgui.gui.jobs.refusals.remedies import RemedyDialog, RemedyJob
 from hvgui.gui.jobs.refusals.view import RefusalView
 from hvgui.gui.jobs.sent_answer import sent_answer
 from hvgui.gui.jobs.unknowns import Offer, offer_for, with_unknowns
@@ -40,8 +40,8 @@ from hvgui.gui.widgets.announcer import is_screen_reader_on
 from hvgui.gui.widgets.copy_powershell import NO_COMMANDS, Copyable
 from hvgui.gui.widgets.dialogs import Page, anyway
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
-from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.gui.widgets.question import QuestionDialog
+from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import UNKNOWN_CODES
 from hvgui.requests.core.request import Request, vm_name
@@ -89,7 +89,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self._resuming_basis: object = None
         """What `_resuming` was worked out for. That checks each paused VM, which takes too long for each frame."""
         self._answer_soon = soon("show answer", self, self._show_answer)
-        self.guess = GuessLine(context, self.answer)
+        self.guess = UncertaintyNote(context, self.answer)
         self.answer.add_below_outcome(self.guess)
         self.refusal = RefusalView(graphs, self.answer)
         self.refusal.cure_chosen.connect(self.apply_fix)
@@ -210,7 +210,7 @@ class JobDialog(GraphDialog, Generic[J]):
 
     def apply_fix(self, fix: Fix) -> None:
         """Change the lab or the form as a remedy says. For a real cluster, the window offers a lab instead."""
-        if isinstance(fix, CuringJob):
+        if isinstance(fix, RemedyJob):
             self._open_cure(fix)
             return
         if fix.question:
@@ -223,14 +223,14 @@ class JobDialog(GraphDialog, Generic[J]):
         if fix.instead is not None:
             self.fill_form(fix.instead)
 
-    def _open_cure(self, cure: CuringJob) -> None:
+    def _open_cure(self, cure: RemedyJob) -> None:
         """Open the other job in this dialog's place. This one waits behind it, with its form as it is."""
         others = set(self.context.parent.findChildren(QDialog))
         self.context.window.run_command(cure.command, cure.page, cure.refs)
         finish_assemblies()
         for dialog in set(self.context.parent.findChildren(QDialog)) - others:
             dialog.finished.connect(self._come_to_front)
-            if isinstance(dialog, CuringDialog):
+            if isinstance(dialog, RemedyDialog):
                 dialog.serve_as_cure(self, cure.proposal)
 
     def serve_as_cure(self, refused: QDialog, proposal: Request | None) -> None:

@@ -12,7 +12,7 @@ from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, rating_of_share
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_rate, in_seconds
 from hvgui.gui.jobs.answers import forecast_seconds
 from hvgui.gui.jobs.job import Job

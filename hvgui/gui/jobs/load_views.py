@@ -12,7 +12,7 @@ import numpy as np
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
@@ -21,6 +21,15 @@ from hvgui.gui.graphs.live_chart import Curve, LimitLine, with_jumps
 from hvgui.gui.graphs.plot import Line
 from hvgui.gui.jobs.figures import space_figures
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.storage_contention import (
+    SharedStorage,
+    is_load_known,
+    lun_of,
+    other_vm_count,
+    slowed_storage,
+    storage_around,
+    usual_latency_seconds,
+)
 from hvgui.gui.jobs.views import (
     SECONDS_BEFORE,
     GraphView,
@@ -32,15 +41,6 @@ from hvgui.gui.jobs.views import (
     range_views,
     space_views,
     writes_anything,
-)
-from hvgui.gui.jobs.waiting import (
-    SharedStorage,
-    is_load_known,
-    lun_of,
-    other_vm_count,
-    slowed_storage,
-    storage_around,
-    usual_latency_seconds,
 )
 from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange

@@ -9,7 +9,7 @@ from hvgui.cluster.records.tasks import Phase, Task
 from hvgui.cluster.results.metrics import DiskActivity, MigrationProgress
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.noted_line import NotedLine
+from hvgui.gui.jobs.recorded_series import RecordedSeries
 from hvgui.gui.jobs.times import JobTimes
 
 if TYPE_CHECKING:
@@ -21,9 +21,9 @@ class JobReadings:
 
     def __init__(self, times: JobTimes) -> None:
         self._times = times
-        self.bytes_left = NotedLine()
+        self.bytes_left = RecordedSeries()
         """What the job's tasks still had to write."""
-        self.storage_traffic = NotedLine()
+        self.storage_traffic = RecordedSeries()
         """The bytes per second that they took of the storage."""
         self.unassigned_traffic: dict[int, Mapping[VmId, float]] = {}
         """By time: the samples that wait until it's known which VMs are the job's."""

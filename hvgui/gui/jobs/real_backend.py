@@ -33,7 +33,7 @@ from hvgui.real_cluster.steps.cautions import (
     steps_in_the_way,
 )
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 
@@ -124,11 +124,11 @@ class RealBackend(Backend):
         for part, step in zip(self._job.parts, self._steps(self._step_ids), strict=False):
             part.phase = _phase_of_step(step, part)
 
-    def _steps(self, step_ids: Sequence[str]) -> list[CarriedStep]:
+    def _steps(self, step_ids: Sequence[str]) -> list[ExecutedStep]:
         """Return the steps with these IDs. They are recorded in the order of their requests."""
         return [step for step in self._bridge.steps if step.sent.id in step_ids]
 
-    def _last_of_sequence(self) -> CarriedStep | None:
+    def _last_of_sequence(self) -> ExecutedStep | None:
         """Return the step that was sent last, if the job's steps follow one another."""
         steps = self._steps(self._step_ids)
         return steps[-1] if steps and steps[-1].sent.place is not None else None
@@ -272,7 +272,7 @@ class RealBackend(Backend):
         return no_better_than_afterward(extended(brief, worse), consequences.node_failure)
 
 
-def _status_of_several(steps: Sequence[CarriedStep], cancellations: Sequence[CarriedStep], parts: JobParts) -> Brief:
+def _status_of_several(steps: Sequence[ExecutedStep], cancellations: Sequence[ExecutedStep], parts: JobParts) -> Brief:
     done_count = sum(step.state is RealStepState.DONE for step in steps)
     sentence = tr("{done} of {count} VMs have moved.", done=done_count, count=len(steps))
     remarks = [Remark(step_state(step)[1], step_text(step)) for step in (*steps, *cancellations)]
@@ -285,7 +285,7 @@ def _status_of_several(steps: Sequence[CarriedStep], cancellations: Sequence[Car
     return brief_of(sentence, Rating.IN_PROGRESS, troubles)
 
 
-def _phase_of_sequence(last: CarriedStep, part: JobPart) -> JobPhase:
+def _phase_of_sequence(last: ExecutedStep, part: JobPart) -> JobPhase:
     if last.state is RealStepState.DONE and last.sequence_break is not None:
         return JobPhase.FAILED
     if last.state is RealStepState.DONE and last.expects_next:
@@ -293,7 +293,7 @@ def _phase_of_sequence(last: CarriedStep, part: JobPart) -> JobPhase:
     return _phase_of_step(last, part)
 
 
-def _phase_of_step(step: CarriedStep, part: JobPart) -> JobPhase:
+def _phase_of_step(step: ExecutedStep, part: JobPart) -> JobPhase:
     """A step is only done when a reading has confirmed it, whatever its task says."""
     if step.is_canceled:
         return JobPhase.CANCELED

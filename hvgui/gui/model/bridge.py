@@ -22,7 +22,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, NetChanges
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.gui.model.scheduling import SleepingTimer, Slices
-from hvgui.gui.model.shown_account import ShownAccount
+from hvgui.gui.model.shown_incidents import ShownIncidents
 from hvgui.gui.model.task_log import TaskLog
 from hvgui.gui.style.translate import tr
 from hvgui.lab.incidents.incident_log import IncidentLog
@@ -37,7 +37,7 @@ if TYPE_CHECKING:
     from hvgui.cluster.values.ids import VmId
     from hvgui.lab.running.cluster_session import ClusterSession
     from hvgui.real_cluster.steps.gate import ChangeGate
-    from hvgui.real_cluster.steps.step_list import CarriedStep
+    from hvgui.real_cluster.steps.step_list import ExecutedStep
 
 TICK_MS = 33
 """Interval for reading the outbox: thirty times a second."""
@@ -148,7 +148,7 @@ class Bridge(QObject):
         """Whether the user has allowed changes to the followed cluster."""
         self.may_lose = False
         """Whether steps that lose something are allowed too."""
-        self.steps: tuple[CarriedStep, ...] = () if gate is None else gate.steps
+        self.steps: tuple[ExecutedStep, ...] = () if gate is None else gate.steps
         """The steps that were carried out on the real cluster, the oldest first."""
         self.cluster = Cluster(opening.record)
         self.revision = 0
@@ -165,7 +165,7 @@ class Bridge(QObject):
         self.earlier_events: tuple[Event, ...] = opening.earlier
         self.incidents = self._incidents_at(opening)
         """The outages and maintenance up to the moment that is shown."""
-        self.account = ShownAccount(self)
+        self.account = ShownIncidents(self)
         self._followed: list[tuple[Future[Any], weakref.WeakMethod[Callable[[Future[Any]], None]]]] = []
         self._sent: list[tuple[Future[Receipt], Submission]] = []
         self.commands_of_work: dict[int, tuple[RequestInLab, ...]] = {}
@@ -232,7 +232,7 @@ class Bridge(QObject):
             return why_not
         return self.gate.why_withheld(split_into_steps(requests, self.cluster))
 
-    def unended_steps(self) -> list[CarriedStep]:
+    def unended_steps(self) -> list[ExecutedStep]:
         """Return the steps that are open, or that another one is about to follow."""
         if not self.steps:
             return []
@@ -240,7 +240,7 @@ class Bridge(QObject):
 
         return unended_steps(self.steps)
 
-    def vm_left_stopped(self, step: CarriedStep) -> VmId | None:
+    def vm_left_stopped(self, step: ExecutedStep) -> VmId | None:
         """Return the VM that a broken sequence hasn't started again, while it's stopped and has had no later step."""
         if not step.offers_start or self.gate is None:
             return None

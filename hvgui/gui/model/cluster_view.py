@@ -38,17 +38,17 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.folders import Folders, GatheredVms
 from hvgui.gui.model.health import HealthMonitor
 from hvgui.gui.model.labels.vms import vm_status
-from hvgui.gui.model.last_look import LastLook
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.looks.starving import starving_vms
+from hvgui.gui.model.looks.memory_shortage import starving_vms
 from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
+from hvgui.gui.model.seen_incidents import SeenIncidents
 from hvgui.gui.model.terms import use_terms_for
 from hvgui.gui.model.vm_counts import VmCounts
 from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.lab.incidents.incident_log import IncidentLog, is_restarting
-from hvgui.lab.incidents.tracked import Incident, Outage
+from hvgui.lab.incidents.tracked_incidents import Incident, Outage
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
 from hvgui.requests.verdicts.assessment import assess
 
@@ -117,7 +117,7 @@ class ClusterView(QObject):
         """The folders and saved searches of the lab."""
         self.folders.changed.connect(self._on_folders_changed)
         self.incidents = Incidents(bridge, self)
-        self.last_look = LastLook(bridge.session.path)
+        self.last_look = SeenIncidents(bridge.session.path)
         self._gathered = GatheredVms(self)
         self._haystacks: dict[VmId, str] = {}
         self._indexing = Slices("index VMs", self)

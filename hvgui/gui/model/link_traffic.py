@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.nodes import is_load_unknown

@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
 from hvgui.cluster.rules.network.switches import NetworkOutages
@@ -41,7 +41,7 @@ from hvgui.gui.model.labels.vms import (
 )
 from hvgui.gui.model.looks.any_object import KINDS_WITH_LOOK, look_of
 from hvgui.gui.model.looks.look import Look
-from hvgui.gui.model.looks.starving import measured_look
+from hvgui.gui.model.looks.memory_shortage import measured_look
 from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, local_drive_at, machine_of, place_at, storage_of_host
 from hvgui.gui.style.translate import counted, tr
 

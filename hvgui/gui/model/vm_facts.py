@@ -16,7 +16,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.model.labels.states import metric_value

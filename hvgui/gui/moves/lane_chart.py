@@ -12,10 +12,10 @@ from PySide6.QtWidgets import QApplication, QScrollBar, QSizePolicy, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in, vms_with_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in, vms_with_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.cards.card_style import box, faded, text_width
 from hvgui.gui.graphs.graph import GraphTable

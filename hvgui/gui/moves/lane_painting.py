@@ -10,7 +10,7 @@ from PySide6.QtGui import QColor, QPainter
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing
-from hvgui.cluster.values.marks import marked, with_short_marks
+from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, CardStyle, faded, text_width, write
 from hvgui.gui.graphs.axes import Clock, steady_span, time_ticks

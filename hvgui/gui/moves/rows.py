@@ -11,13 +11,13 @@ from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.results.tones import Drawing, Ink
-from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.labels.figures import is_move_assumed

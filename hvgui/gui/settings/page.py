@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.rules.knowledge.facts import Fact, unread_names
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.gui.commands.opens import built
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.settings.setting import Setting
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.layout_items import add_layout_to_grid
@@ -23,7 +23,7 @@ from hvgui.gui.widgets.controls import Explanation, Label, hbox, vbox
 from hvgui.gui.widgets.forms.choices import ChoiceButtons
 from hvgui.gui.widgets.forms.fields import Field
 from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     is_assumed,
 )
 from hvgui.requests.core.problems import Problem, blockers

@@ -27,7 +27,7 @@ from hvgui.gui.widgets.forms.lists import node_check_list
 from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import SetSanFaultDomain
-from hvgui.requests.storage.corrections import SetFileSystem, SetOdx
+from hvgui.requests.storage.correct_speed_and_space import SetFileSystem, SetOdx
 from hvgui.requests.storage.pool import SetRepairSpeed
 from hvgui.requests.storage.sans import PresentLun, SetPathSpeed, SetReservations, SetSanLatency, SetSanNetwork
 from hvgui.requests.storage.shared_volumes import (

@@ -17,7 +17,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Assembly, Steps, finish_assemblies, import_named
+from hvgui.gui.commands.lazy_dialogs import DialogAssembly, Steps, finish_assemblies, import_named
 from hvgui.gui.model.bridge import Bridge, why_refused
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.states import first_names
@@ -199,7 +199,7 @@ class SettingsWindow(SecondaryWindow):
         if page_id in self.pages:
             self._turn_to(page_id)
         else:
-            Assembly(self._context, self).begin(self._build_and_turn_to(page_id))
+            DialogAssembly(self._context, self).begin(self._build_and_turn_to(page_id))
 
     def _build_and_turn_to(self, page_id: str) -> Steps:
         yield from self.build_page(page_id)
@@ -474,7 +474,7 @@ class SettingsWindow(SecondaryWindow):
 
     def done(self, result: int) -> None:
         """Stop all background work when the window closes."""
-        for assembly in self.findChildren(Assembly):
+        for assembly in self.findChildren(DialogAssembly):
             assembly.stop()
         self._comparing.stop()
         self._sending.stop()

@@ -235,7 +235,7 @@ class Application(QObject):
         if bridge is None or bridge.following is None or bridge.following.is_replay:
             self._open_here(wanted)
             return
-        from hvgui.gui.shell.following.leaving import ask_where_to_open  # noqa: PLC0415  a lab doesn't need it
+        from hvgui.gui.shell.following.confirm_leaving import ask_where_to_open  # noqa: PLC0415  a lab doesn't need it
 
         here = partial(self._open_here, wanted)
         ask_where_to_open(self.window, bridge, wanted, here=here, beside=partial(self._open_beside, wanted))
@@ -260,9 +260,9 @@ class Application(QObject):
             self._start_window(str(opened.session.path))
 
     def _start_window(self, argument: str) -> None:
-        from hvgui.gui.shell import other_window  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell import new_instance  # noqa: PLC0415  not before it is wanted
 
-        if other_window.start_window(argument, None):
+        if new_instance.start_window(argument, None):
             self.window.show_message(tr("It opens in a new window."))
         else:
             self.window.show_message(tr("Can't start another window for {what}.", what=argument), Rating.BAD)
@@ -291,7 +291,7 @@ class Application(QObject):
         if bridge is None or bridge.following is None or bridge.following.is_replay or bridge.is_this_computer:
             self._restart_as_administrator()
             return
-        from hvgui.gui.shell.following.leaving import ask_before_following  # noqa: PLC0415  a lab doesn't need it
+        from hvgui.gui.shell.following.confirm_leaving import ask_before_following  # noqa: PLC0415  a lab doesn't need it
 
         ask_before_following(self.window, bridge, THIS_COMPUTER, self._restart_as_administrator)
 
@@ -455,7 +455,7 @@ class Application(QObject):
         self.window.show_message(sentence, Rating.BAD)
 
     def _stop_source(self, error: UncaughtError) -> None:
-        from hvgui.gui.shell.stopping import stop_source_of  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.error_containment import stop_source_of  # noqa: PLC0415  not before it is wanted
 
         stop_source_of(error, self.window)
 
@@ -580,7 +580,7 @@ class ClosingQuestions(QObject):
         if session is None or bridge is None or self._may_be_lost:
             return False
         if steps := bridge.unended_steps():
-            from hvgui.gui.shell.following.allowing import ask_before_leaving  # noqa: PLC0415  a lab doesn't need it
+            from hvgui.gui.shell.following.allow_changes import ask_before_leaving  # noqa: PLC0415  a lab doesn't need it
 
             if self._app.window.findChild(QDialog, "leaving steps") is None:
                 ask_before_leaving(self._app.window, bridge, steps, partial(self._close_without_asking, go_on))

@@ -30,7 +30,7 @@ from hvgui.gui.widgets.page_list import RowList
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
-    from hvgui.gui.commands.opens import Steps
+    from hvgui.gui.commands.lazy_dialogs import Steps
 
 _SIZE = QSize(1280, 680)
 _FORM_WIDTH = 300

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.dll_folder import without_own_dlls
-from hvgui.gui.shell.other_window import own_command
+from hvgui.gui.shell.new_instance import own_command
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.question import QuestionDialog
 

@@ -9,7 +9,7 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, finish_assemblies, open_in_steps
 from hvgui.gui.details.job_kinds import adopt_work
 from hvgui.gui.features.balancing.balance import dialog as balance
 from hvgui.gui.features.balancing.balance.job import BalanceJob

@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import discard_assemblies
+from hvgui.gui.commands.lazy_dialogs import discard_assemblies
 from hvgui.gui.features.failures.random_failures import band_text
 from hvgui.gui.model.objects import Ref, existing_refs, vm_ref
 from hvgui.gui.model.scheduling import soon
@@ -22,8 +22,8 @@ from hvgui.gui.shell.banners import WindowBand
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
 from hvgui.gui.shell.refusals import StandingRefusals
+from hvgui.gui.shell.suggestion_bar import SuggestionBar
 from hvgui.gui.shell.time_row import TimeRow
-from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.shell.window_services import WindowServices
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.style.translate import tr
@@ -55,7 +55,7 @@ class LabControls(QObject):
         self.registry = CommandRegistry(self.context, window)
         actions = self.registry.actions
         self.band = WindowBand(actions["file.save-as"], actions["cluster.chaos-stop"], centre)
-        self.things_to_try = TryStrip(self.context, centre)
+        self.things_to_try = SuggestionBar(self.context, centre)
         self.things_to_try.command_wanted.connect(self.run_on)
         self._tour: TourPanel | None = None
         self.following: FollowingControls | None = None

@@ -41,8 +41,8 @@ if TYPE_CHECKING:
     from hvgui.gui.shell.lab_controls import LabControls
     from hvgui.gui.shell.menus.command_registry import CommandRegistry
     from hvgui.gui.shell.panes.lab_panes import LabPanes
+    from hvgui.gui.shell.suggestion_bar import SuggestionBar
     from hvgui.gui.shell.time_row import TimeRow
-    from hvgui.gui.shell.try_strip import TryStrip
     from hvgui.gui.shell.window_services import WindowServices
 
 _FIRST_SIZE = QSize(1240, 760)
@@ -64,7 +64,7 @@ _MENU_TITLES = (
 """Shown until the menus of `menu_layout` replace them."""
 _COMMAND_MODULES = (
     "hvgui.requests.findings.faults",
-    "hvgui.requests.findings.join",
+    "hvgui.requests.findings.request_warnings",
     "hvgui.gui.commands.command",
     "hvgui.requests.migration.live_migration",
     "hvgui.gui.features.failover.commands",
@@ -77,7 +77,7 @@ _COMMAND_MODULES = (
     "hvgui.gui.features.history.task_commands",
     "hvgui.gui.shell.menus.window_commands",
     "hvgui.gui.shell.menus.all_commands",
-    "hvgui.gui.shell.try_strip",
+    "hvgui.gui.shell.suggestion_bar",
     "hvgui.gui.shell.lab_controls",
 )
 _INPUT_EVENTS = (QEvent.Type.ShortcutOverride, QEvent.Type.MouseButtonPress)
@@ -159,7 +159,7 @@ class MainWindow(KeepsFocus, QMainWindow):
         return self.controls.band
 
     @property
-    def things_to_try(self) -> TryStrip:
+    def things_to_try(self) -> SuggestionBar:
         """The suggestions in a sample."""
         return self.controls.things_to_try
 

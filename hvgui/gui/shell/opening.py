@@ -213,7 +213,7 @@ def _open_file(path: Path, wanted: WhatToOpen, on_part: Callable[[object], None]
     from hvgui.exchange.inventory.format.powershell_json import OtherListError  # noqa: PLC0415
     from hvgui.exchange.tables.opening import TABLES, open_table  # noqa: PLC0415
     from hvgui.lab.importing.inventory import import_inventory  # noqa: PLC0415
-    from hvgui.lab.importing.read_again import with_lab_settings  # noqa: PLC0415
+    from hvgui.lab.importing.reimport import with_lab_settings  # noqa: PLC0415
 
     if kind in TABLES or (wanted.as_table and is_json_list_of_vms(path)):
         return TableFound(open_table(path, on_part))

@@ -136,10 +136,10 @@ def _merged_if_short(steps: Iterator[None]) -> Iterator[None]:
 
 
 def _modules_of_commands() -> list[str]:
-    from hvgui.gui.commands.opens import Opens  # noqa: PLC0415  not before the first paint
+    from hvgui.gui.commands.lazy_dialogs import DialogOpener  # noqa: PLC0415  not before the first paint
     from hvgui.gui.shell.menus.all_commands import COMMANDS  # noqa: PLC0415
 
-    modules = [command.run.module for command in COMMANDS if isinstance(command.run, Opens)]
+    modules = [command.run.module for command in COMMANDS if isinstance(command.run, DialogOpener)]
     return [*modules, "hvgui.gui.shell.job_dialogs"]
 
 

@@ -10,7 +10,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.menus.time_commands import SPEEDS
-from hvgui.gui.shell.other_window import start_window
+from hvgui.gui.shell.new_instance import start_window
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:

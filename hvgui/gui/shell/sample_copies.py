@@ -19,7 +19,7 @@ _MAX_COPIES = 4
 
 def remember_copy(sample: str, path: Path) -> None:
     """Note a new lab of a sample, and delete the earlier ones on which nobody has worked."""
-    from hvgui.lab.file.untouched import remove_if_untouched  # noqa: PLC0415  the start page doesn't need lab files
+    from hvgui.lab.file.unused_labs import remove_if_untouched  # noqa: PLC0415  the start page doesn't need lab files
 
     copies = [path]
     for earlier in _copies(sample):
@@ -59,7 +59,7 @@ def _newest_with_work(sample: str) -> Path | None:
     copies = _copies(sample)
     if not copies:
         return None
-    from hvgui.lab.file.untouched import is_untouched  # noqa: PLC0415  the first click doesn't wait for it
+    from hvgui.lab.file.unused_labs import is_untouched  # noqa: PLC0415  the first click doesn't wait for it
 
     return next((copy for copy in copies if not is_untouched(copy)), None)
 

@@ -116,7 +116,7 @@ class SmokeScenario(QObject):
         self._log("Help > Test this computer is installed. It wasn't run.")
 
     def _migration(self) -> Iterator[Step]:
-        from hvgui.gui.commands.opens import is_assembling  # noqa: PLC0415
+        from hvgui.gui.commands.lazy_dialogs import is_assembling  # noqa: PLC0415
         from hvgui.gui.features.migration.migrate.dialog import MigrateDialog  # noqa: PLC0415  brings graphs along
         from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE  # noqa: PLC0415
 

@@ -16,7 +16,7 @@ from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, import_named, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, finish_assemblies, import_named, open_in_steps
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -350,13 +350,13 @@ class WindowServices(QObject):
 
     def correct_input(self, mark: SourceMark) -> None:
         """Open the dialog that corrects an input that was estimated or assumed."""
-        from hvgui.gui.details.corrections import open_correction  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.details.input_correction_dialogs import open_correction  # noqa: PLC0415  not before it is wanted
 
         open_correction(self._window.context, mark)
 
     def narrow_time_range(self, over: QWidget, time_range: TimeRange) -> None:
         """Open the dialog in which the user enters what a range doesn't know."""
-        import_named("details.narrowing:open_narrowing")(self._window.context, over, time_range)
+        import_named("details.calibration_dialogs:open_narrowing")(self._window.context, over, time_range)
 
     def open_settings(self, refs: tuple[Ref, ...], page: str = "", correcting: Input | None = None) -> None:
         """Open the Settings of objects at a page."""

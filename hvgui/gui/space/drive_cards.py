@@ -21,7 +21,7 @@ from PySide6.QtWidgets import QSizePolicy
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.storage.pool_capacity import capacity, data_shares
 from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.values.units import format_bytes

@@ -11,12 +11,12 @@ from operator import attrgetter
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
     rests_on_stand_in,
     vms_with_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import PlaceSize, SpaceUse, StoragePlace, VmSpace
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId

@@ -20,7 +20,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.rules.storage.new_files import tidy_folder
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, faded, text_width, write
 from hvgui.gui.style.plain_text import without_mnemonic

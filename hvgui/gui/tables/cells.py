@@ -40,7 +40,7 @@ from PySide6.QtGui import (
 from PySide6.QtWidgets import QAbstractItemView, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
 from hvgui.cluster.results.tones import Tone
-from hvgui.cluster.values.marks import with_short_marks
+from hvgui.cluster.values.assumed_marker import with_short_marks
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.style.theme import colors
 
@@ -122,7 +122,7 @@ def ink(color: str) -> QColor:
     return QColor(color)
 
 
-class Lettering:
+class TextPainter:
     """Draws the texts of rows in one font. It caches their layout, which would take most of the time."""
 
     def __init__(self) -> None:
@@ -193,7 +193,7 @@ class CellDelegate(QStyledItemDelegate):
     def __init__(self, model: CellModel, parent: QWidget) -> None:
         super().__init__(parent)
         self._model = model
-        self.lettering = Lettering()
+        self.lettering = TextPainter()
 
     def paint_rows(self, painter: QPainter, rows: list[PaintedRow], columns: list[PaintedColumn]) -> None:
         """Paint the cells of some rows on their background."""

@@ -8,8 +8,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.hardware_cache import cached

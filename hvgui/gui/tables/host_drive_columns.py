@@ -6,7 +6,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import NodeDrive, Volume
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead, known_room, place_size, rating_of_share
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView

@@ -8,7 +8,7 @@ from typing import Any
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.looks.look import Look
-from hvgui.gui.model.looks.starving import measured_look
+from hvgui.gui.model.looks.memory_shortage import measured_look
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.tables.table_model import Column
 

@@ -12,13 +12,13 @@ from hvgui.cluster.records.network import Link, Network, VirtualSwitch
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import vms_on_switch
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.hardware_cache import cached

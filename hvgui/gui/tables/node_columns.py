@@ -10,12 +10,12 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.facts import source_of, unread_names
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of, unread_names
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.units import format_bytes

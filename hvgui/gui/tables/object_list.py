@@ -6,7 +6,7 @@ from PySide6.QtCore import QModelIndex, QRectF, Qt
 from PySide6.QtGui import QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QHeaderView, QWidget
 
-from hvgui.cluster.values.marks import with_short_marks
+from hvgui.cluster.values.assumed_marker import with_short_marks
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.panels import RADIUS, page_color, panel_color
 from hvgui.gui.style.settings import remembered_number

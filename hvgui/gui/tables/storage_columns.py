@@ -15,11 +15,11 @@ from hvgui.cluster.records.storage_pool import Drive, PoolVolume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.pool_capacity import drive_used_bytes
 from hvgui.cluster.rules.storage.pool_health import repair_progress
 from hvgui.cluster.rules.storage.volume_space import PlaceSize, place_size, rating_of_share

@@ -13,7 +13,7 @@ from hvgui.cluster.records.storage import DetachedDisk, NodeDrive, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )

@@ -18,7 +18,7 @@ from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelInde
 from PySide6.QtGui import QStandardItemModel
 
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr

@@ -25,7 +25,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
-from hvgui.cluster.values.marks import MARK
+from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
 from hvgui.gui.style.settings import remember, remembered_number, written_together
 from hvgui.gui.style.theme import colors

@@ -13,12 +13,12 @@ from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Tone
-from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     MEMORY_DEMAND,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.node_drives import drive_of
 from hvgui.cluster.rules.vms.dynamic_memory import (
     SHORTAGE_RATING,

@@ -22,7 +22,7 @@ def copied_text(commands: Copyable) -> str:
     """Return what goes to the clipboard."""
     if isinstance(commands, str):
         return commands if is_block(commands) else for_console(commands)
-    from hvgui.exchange.runbook.pasting import copied_requests  # noqa: PLC0415  it loads the guards of all requests
+    from hvgui.exchange.runbook.clipboard_script import copied_requests  # noqa: PLC0415  it loads the guards of all requests
 
     return copied_requests(commands)
 
@@ -70,7 +70,7 @@ class CopyPowerShellButton(QPushButton):
     def _preview(self) -> str:
         if isinstance(self._commands, str):
             return tr(_WITH_GUARDS) if is_block(self._commands) else self.commands
-        from hvgui.exchange.runbook.pasting import preview_of  # noqa: PLC0415  it loads the guards of all requests
+        from hvgui.exchange.runbook.clipboard_script import preview_of  # noqa: PLC0415  it loads the guards of all requests
 
         commands, has_more = preview_of(self._commands)
         if has_more:

@@ -9,7 +9,7 @@ from PySide6.QtGui import QColor, QFontMetrics, QPainter, QPaintEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.brief import Figure
-from hvgui.cluster.values.marks import MARK, marked, with_short_marks
+from hvgui.cluster.values.assumed_marker import MARK, marked, with_short_marks
 from hvgui.gui.style.painting import enlarged
 from hvgui.gui.style.theme import colors
 

@@ -17,7 +17,7 @@ from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import MAX_LINES, AnswerView
-from hvgui.gui.widgets.guess_line import GuessLine, without_wide_range
+from hvgui.gui.widgets.uncertainty_note import UncertaintyNote, without_wide_range
 from hvgui.lab.messages.frames import Forecast
 
 if TYPE_CHECKING:
@@ -45,7 +45,7 @@ class ForecastPanel(AnswerView):
         self._asked: Asked | None = None
         self._known: tuple[Remark, ...] = ()
         self._advice: tuple[str, ...] = ()
-        self.guess = GuessLine(context, self)
+        self.guess = UncertaintyNote(context, self)
         self.add_below_outcome(self.guess)
         self._query = LiveQuery("forecast", context.bridge, self)
         self._query.answered.connect(self._answered)

@@ -42,8 +42,8 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.accessibility import paint_focus_line

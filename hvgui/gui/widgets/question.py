@@ -16,7 +16,7 @@ from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps, built
+from hvgui.gui.commands.lazy_dialogs import Steps, built
 from hvgui.gui.commands.planning import CommandPlan, requests_for
 from hvgui.gui.model.scheduling import STEPS
 from hvgui.gui.style.plain_text import without_mnemonic

@@ -8,8 +8,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.gui.commands.command import MenuEntry
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.request_commands import sends

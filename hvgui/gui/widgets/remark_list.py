@@ -51,8 +51,8 @@ AT_FIRST = 3
 """More remarks are shown on request."""
 
 
-class Way(Protocol):
-    """A remedy for a remark, which is shown as a button. The guide calls it a way out."""
+class RemedyAction(Protocol):
+    """A remedy for a remark, which is shown as a button."""
 
     @property
     def label(self) -> str:
@@ -70,7 +70,7 @@ class RemarkLine(msgspec.Struct, frozen=True):
     """Identifies the remark in a later stage of the forecast."""
     rating: Rating
     text: str
-    ways: tuple[Way, ...] = ()
+    ways: tuple[RemedyAction, ...] = ()
     drawing: str = ""
     """An icon instead of that of the rating."""
     tip: str = ""
@@ -83,7 +83,7 @@ def lines_of(remarks: Sequence[Remark]) -> list[RemarkLine]:
 
 
 class RemarkRow(QWidget):
-    """An icon, a sentence, a button for the best way out, and links for the others."""
+    """An icon, a sentence, a button for the best remedy, and links for the others."""
 
     way_chosen = Signal(object)
 
@@ -131,7 +131,7 @@ class RemarkRow(QWidget):
             layout.activate()
         return self.heightForWidth(width)
 
-    def _show_ways(self, ways: tuple[Way, ...]) -> None:
+    def _show_ways(self, ways: tuple[RemedyAction, ...]) -> None:
         discard(*self.buttons)
         self.buttons = []
         for way in ways:

@@ -17,7 +17,7 @@ from hvgui.exchange.runbook.plan import Runbook, RunbookStep
 from hvgui.exchange.runbook.plan_text import interruption_cell
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr

@@ -15,9 +15,9 @@ from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.lab.file.connection import is_write_failure
-from hvgui.lab.file.drafts import DISK_REFUSES, atomic_lab_write, write_failure_reason
 from hvgui.lab.file.reading import open_for_reading
 from hvgui.lab.file.schema import VERSION, check_header
+from hvgui.lab.file.temporary_files import DISK_REFUSES, atomic_lab_write, write_failure_reason
 from hvgui.lab.file.upgrade import back_up
 from hvgui.lab.forecasts.balancing import request_for_move
 from hvgui.lab.messages.errors import LabError, UnwritableLabError

@@ -11,13 +11,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource, LimitedBy, NewVmSize, VmRoom
+from hvgui.cluster.rules.knowledge.assumed_figures import MEMORY_IN_USE, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.capacity_needs import is_host_memory_known
-from hvgui.cluster.rules.knowledge.figures import MEMORY_IN_USE, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
-from hvgui.cluster.rules.measurements import past_use
+from hvgui.cluster.rules.measurements import usage_history
 from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, StoragePlace, place_size
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.start_checks import guests_on, max_vcpus
@@ -50,7 +50,7 @@ def host_resources(cluster: Cluster, question: CapacityQuestion, today: date) ->
 def _memory_resource(cluster: Cluster, blank: CapacityResource) -> CapacityResource:
     host = host_of(cluster)
     gaps = memory_doubts(cluster)
-    past = past_use.memory_history(cluster.readings)
+    past = usage_history.memory_history(cluster.readings)
     return replace(
         blank,
         kind="memory",

@@ -39,9 +39,9 @@ from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy
 from hvgui.cluster.rules.knowledge.sources import has_assumed_reserve
 from hvgui.cluster.rules.licenses import core_licenses
 from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.lab.capacity.host_room import host_resources, host_room, host_room_sentence

@@ -18,6 +18,11 @@ from hvgui.cluster.results.capacity import (
     ResourceKind,
     Runway,
 )
+from hvgui.cluster.rules.knowledge.assumed_figures import (
+    CPU_USAGE,
+    MEMORY_IN_USE,
+    rests_on_stand_in,
+)
 from hvgui.cluster.rules.knowledge.capacity_needs import (
     DECIDE_MEMORY_LIMIT,
     DECIDE_MEMORY_SUPPLY,
@@ -26,14 +31,9 @@ from hvgui.cluster.rules.knowledge.capacity_needs import (
     find_deciding_gap,
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
-    CPU_USAGE,
-    MEMORY_IN_USE,
-    rests_on_stand_in,
-)
 from hvgui.cluster.rules.knowledge.gaps import gap_clause
-from hvgui.cluster.rules.measurements import past_use
-from hvgui.cluster.rules.measurements.past_use import PastUse
+from hvgui.cluster.rules.measurements import usage_history
+from hvgui.cluster.rules.measurements.usage_history import UsageHistory
 from hvgui.cluster.rules.storage import pool_capacity
 from hvgui.lab.capacity.held_memory import HeldMemory
 from hvgui.lab.capacity.returning_vms import returning_vms, with_returned_vms
@@ -57,7 +57,7 @@ class ResourceFinder:
         self._question = question
         self._today = today
         self._held = HeldMemory(with_returned_vms(cluster))
-        self._histories: dict[tuple[str, str], PastUse] = {}
+        self._histories: dict[tuple[str, str], UsageHistory] = {}
         """By the kind and name of a resource. Each is read from the first cluster, and reused for its copies."""
 
     def counter_for(self, cluster: Cluster, pause: Callable[[], None]) -> RoomCounter:
@@ -88,9 +88,9 @@ class ResourceFinder:
         running = [vm for vm in cluster.vms.values() if vm.assigned_bytes]
         peak_of_all = counter.peak.wanted(running).max(axis=1)
         if ("memory", "") not in self._histories:
-            self._histories["memory", ""] = past_use.memory_history(cluster.readings)
-            self._histories["cpu", ""] = past_use.cpu_history(cluster, float(peak_of_all[_CPU]))
-            self._histories["virtual processors", ""] = past_use.vcpu_history(cluster.readings)
+            self._histories["memory", ""] = usage_history.memory_history(cluster.readings)
+            self._histories["cpu", ""] = usage_history.cpu_history(cluster, float(peak_of_all[_CPU]))
+            self._histories["virtual processors", ""] = usage_history.vcpu_history(cluster.readings)
         # For each failure that capacity is kept for: what the VMs need, and what the remaining nodes supply.
         pooled = [counter.peak.pooled(case.nodes) for case in counter.cases]
         lacking = counter.lack_in(cluster, counter.shortfall)[0] if counter.shortfall else None
@@ -153,7 +153,7 @@ class ResourceFinder:
             if not volumes:
                 continue
             if (kind, "") not in self._histories:
-                self._histories[kind, ""] = past_use.volume_history(
+                self._histories[kind, ""] = usage_history.volume_history(
                     cluster.readings, [volume.name for volume in volumes]
                 )
             used = float(sum(volume.used_bytes for volume in volumes))
@@ -187,7 +187,7 @@ class ResourceFinder:
         limit = raw_bytes * efficiency - sum(size for volume, size in sizes.items() if volume.lun not in shared)
         by_data = replace(volumes, limit=max(0.0, limit), limit_title="Usable capacity")
         if ("allocation", "") not in self._histories:
-            self._histories["allocation", ""] = past_use.allocation_history(cluster.readings).times(efficiency)
+            self._histories["allocation", ""] = usage_history.allocation_history(cluster.readings).times(efficiency)
         # Volumes that are extended all the time, or are thin, use the pool up before their data does.
         past = self._histories["allocation", ""]
         allocated_bytes = pool_capacity.capacity(pool).footprint_bytes * efficiency
@@ -206,17 +206,17 @@ class ResourceFinder:
         )
         return min(by_data, allocated, key=lambda resource: (resource.runway.days, -resource.share))
 
-    def _thin_past(self, cluster: Cluster, allocated: PastUse) -> PastUse:
+    def _thin_past(self, cluster: Cluster, allocated: UsageHistory) -> UsageHistory:
         """Return how the allocation grows. Without its own history, it grows as the data on thin volumes does."""
         if allocated.trend is not None:
             return allocated
         names = [volume.name for volume in cluster.volumes.values() if cluster.pool.thin_volume(volume.lun)]
-        return PastUse((), past_use.volume_history(cluster.readings, names).trend)
+        return UsageHistory((), usage_history.volume_history(cluster.readings, names).trend)
 
     def _volumes(self, cluster: Cluster) -> Iterator[CapacityResource]:
         for volume in cluster.volumes.values():
             if ("volume", volume.name) not in self._histories:
-                self._histories["volume", volume.name] = past_use.volume_history(cluster.readings, (volume.name,))
+                self._histories["volume", volume.name] = usage_history.volume_history(cluster.readings, (volume.name,))
             resource = self._resource(
                 "volume", volume.name, f"Used space of {volume.name}", volume.used_bytes, volume.size_bytes
             )

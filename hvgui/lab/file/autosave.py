@@ -27,11 +27,11 @@ from hvgui.engine.state.world import World
 from hvgui.lab.file import metric_chunks
 from hvgui.lab.file.branches import NO_LIMIT
 from hvgui.lab.file.connection import log_paths
-from hvgui.lab.file.drafts import finish_draft, locked_draft, put_in_place, write_failure_reason
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.locking import LabLock, lock_failure_reason
 from hvgui.lab.file.metric_chunks import SampleRows, VmChunk
 from hvgui.lab.file.metric_history import THINNED_EVERY_NS
+from hvgui.lab.file.temporary_files import finish_draft, locked_draft, put_in_place, write_failure_reason
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.pacing import SLICE_SECONDS
 from hvgui.requests.core.request import Request

@@ -22,7 +22,6 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.state.world import World
 from hvgui.lab.file import branches
 from hvgui.lab.file.connection import LabWriter, write_log_mark
-from hvgui.lab.file.drafts import finish_draft, locked_draft, put_in_place, write_failure_reason
 from hvgui.lab.file.event_rows import INSERT_EVENT, row_of
 from hvgui.lab.file.metric_chunks import NodeChunk, VmChunk
 from hvgui.lab.file.metric_history import thin_metrics
@@ -37,6 +36,7 @@ from hvgui.lab.file.schema import (
     last_older_state,
     record_engine_version,
 )
+from hvgui.lab.file.temporary_files import finish_draft, locked_draft, put_in_place, write_failure_reason
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.pacing import wall_time
 from hvgui.requests.core.request import Request

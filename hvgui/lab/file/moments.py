@@ -18,8 +18,8 @@ from hvgui.engine.saving.state_parts import PartsEncoder
 from hvgui.engine.state.world import World
 from hvgui.lab.file import branches
 from hvgui.lab.file.branches import Line, PathMoment
-from hvgui.lab.file.patches import apply_patch, make_patch
 from hvgui.lab.file.schema import MAX_WORLD_BYTES, checksum, compress_state, decompress_state, has_valid_checksum
+from hvgui.lab.file.state_deltas import apply_patch, make_patch
 from hvgui.lab.messages.errors import LabError
 
 MAX_CHAIN_ROWS = 1_000

@@ -19,10 +19,10 @@ from hvgui.engine.saving.saved_world import snapshot
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.file import branches
 from hvgui.lab.file.autosave import Autosave, create_lab_file
-from hvgui.lab.file.drafts import atomic_lab_write, write_failure_reason
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.reading import LoggedRequest, RestorePoint, read_lab, restore_world
 from hvgui.lab.file.recalculation import world_at
+from hvgui.lab.file.temporary_files import atomic_lab_write, write_failure_reason
 from hvgui.lab.messages.errors import DamagedLabError, LabError
 
 

@@ -26,7 +26,6 @@ from hvgui.engine.saving import saved_world
 from hvgui.exchange.files.sqlite_files import harden
 from hvgui.lab.file import branches
 from hvgui.lab.file.connection import has_foreign_log
-from hvgui.lab.file.drafts import locked_draft, put_in_place, write_failure_reason
 from hvgui.lab.file.event_rows import FIRST_VERSION_WITH_DETAILS, event_of, row_from_version_5
 from hvgui.lab.file.metric_chunks import check_vm_chunk as check_vm_samples
 from hvgui.lab.file.metric_chunks import unpack_node_chunk as unpacked_samples
@@ -50,6 +49,7 @@ from hvgui.lab.file.schema import (
     schema_of_version,
     table_names,
 )
+from hvgui.lab.file.temporary_files import locked_draft, put_in_place, write_failure_reason
 from hvgui.lab.file.upgrade import upgrades_of_1
 from hvgui.lab.messages.errors import DamagedLabError, LabError, NewerLabError, RestoreCanceledError, UnwritableLabError
 from hvgui.lab.messages.frames import Salvage

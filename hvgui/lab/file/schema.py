@@ -32,7 +32,7 @@ from pathlib import Path
 
 import msgspec
 
-from hvgui.cluster.rules.earlier_rules import OLDEST_GENERATION
+from hvgui.cluster.rules.legacy_engine_rules import OLDEST_GENERATION
 from hvgui.engine.generation import GENERATION
 from hvgui.exchange.files.sqlite_files import RECORDING_MARK
 from hvgui.exchange.recognition import FileKind, wrong_file_message

@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.engine.state.world import World
-from hvgui.lab.failures.rest import is_reacting
+from hvgui.lab.failures.steady_state import is_reacting
 from hvgui.lab.failures.trial import FailureTrial
 from hvgui.lab.messages.frames import RestartSummary
 from hvgui.requests.core.problems import vm_names

@@ -30,7 +30,7 @@ from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.consequences import InterruptionWatch
 from hvgui.lab.forecasts.guest_throughput import delivered_network_rate, why_no_disk_figure, why_no_network_figure
@@ -223,7 +223,7 @@ def _simulate_side(fork: World, question: SideQuestion, *, has_feature: bool) ->
         fork.guests.update_nodes(fork.cluster)
     else:
         for vm in _compared_vms(fork, question):
-            register.keep_vm(fork, replace(vm, guest=replace(vm.guest, integration_components=has_feature)))
+            record_updates.keep_vm(fork, replace(vm, guest=replace(vm.guest, integration_components=has_feature)))
     run.advance_to(fork, fork.now_ns + nanoseconds(SECONDS), recorder)
     return recorder.figures()
 

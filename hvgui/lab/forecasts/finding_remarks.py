@@ -33,7 +33,7 @@ from hvgui.requests.core.problems import (
     leaves_answer_gray,
 )
 from hvgui.requests.core.request import Request
-from hvgui.requests.findings.join import endangering, warnings_on
+from hvgui.requests.findings.request_warnings import endangering, warnings_on
 
 _NOTES_ON_MANY_MOVES = (
     "saved-by-drain",

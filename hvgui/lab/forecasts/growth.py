@@ -8,9 +8,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import with_mark
-from hvgui.cluster.rules.measurements.past_use import days_until_full
+from hvgui.cluster.rules.measurements.usage_history import days_until_full
 from hvgui.cluster.rules.storage.pool_capacity import capacity, usable_bytes, usual_resiliency
 from hvgui.cluster.rules.storage.thin_volumes import room_bytes
 from hvgui.cluster.rules.vms.vm_hardware import is_imported

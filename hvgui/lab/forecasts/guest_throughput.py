@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import Link
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.network.switches import has_no_network
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.engine.metrics import link_rates

@@ -17,7 +17,7 @@ from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, World
-from hvgui.lab.failures.rest import is_reacting, run_to_rest
+from hvgui.lab.failures.steady_state import is_reacting, run_to_rest
 from hvgui.lab.failures.trial import is_down
 from hvgui.lab.forecasts.finding_remarks import caveats_of_many_moves
 from hvgui.lab.incidents.event_codes import ORDERLY_STOPS, RUNS_AGAIN

@@ -16,14 +16,14 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.metrics import SpeedLimit
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.knowledge.corrections import memory_writes
+from hvgui.cluster.rules.knowledge.corrected_records import memory_writes
 from hvgui.cluster.rules.live_migration import has_multichannel
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.requests.checks.migration_networks import added_networks, migration_network, speed_between
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
-from hvgui.requests.vms.corrections import CorrectMemoryWrites
+from hvgui.requests.vms.correct_size_and_writes import CorrectMemoryWrites
 
 if TYPE_CHECKING:
     from hvgui.lab.forecasts.preview import Preview

@@ -36,7 +36,7 @@ from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
 from hvgui.lab.forecasts.drains import drains_in
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.forecasts.harm_watch import HarmWatch
-from hvgui.lab.forecasts.relief import PausedVmsTrial
+from hvgui.lab.forecasts.paused_vms import PausedVmsTrial
 from hvgui.lab.forecasts.vms import forecast_snapshot_request
 from hvgui.lab.messages.frames import Forecast, SnapshotForecast
 from hvgui.requests.core.problems import Problem

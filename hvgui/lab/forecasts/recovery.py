@@ -11,14 +11,14 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, Node
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.incident import SpanState, StateSpan
-from hvgui.cluster.results.recovery import ComingCourse, RecoveryForecast
+from hvgui.cluster.results.recovery import ForecastStates, RecoveryForecast
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.procedures.nodes.random_failures import MendDue
 from hvgui.engine.state.world import Silent, World
-from hvgui.lab.failures.rest import RestWatch
+from hvgui.lab.failures.steady_state import SteadyStateWatch
 from hvgui.lab.forecasts.milestones import MAX_MILESTONE_SECONDS
 from hvgui.lab.incidents.incident_log import is_restarting
 
@@ -34,8 +34,8 @@ def forecast_recovery(
     began_seconds = time.process_time()
     waiting_vm_spans: dict[VmId, list[StateSpan]] = {vm: [] for vm in vms if vm in cluster.vms}
     node_spans: dict[NodeId, list[StateSpan]] = {node: [] for node in cluster.nodes}
-    vm_courses: dict[VmId, ComingCourse] = {}
-    watch = RestWatch(fork, Silent(), _last_planned_repair_ns(fork))
+    vm_courses: dict[VmId, ForecastStates] = {}
+    watch = SteadyStateWatch(fork, Silent(), _last_planned_repair_ns(fork))
     watch.tick(fork)
     while True:
         for node, spans in node_spans.items():
@@ -43,21 +43,21 @@ def forecast_recovery(
         for vm, spans in list(waiting_vm_spans.items()):
             _note_state(spans, _vm_state(cluster, cluster.vms[vm]), fork.now_ns)
             if spans and spans[-1].ended_ns is not None:
-                vm_courses[vm] = ComingCourse(
+                vm_courses[vm] = ForecastStates(
                     tuple(waiting_vm_spans.pop(vm)), cluster.nodes[cluster.vms[vm].owner].name
                 )
         used_share = (time.process_time() - began_seconds) / MAX_MILESTONE_SECONDS
         if watch.is_at_rest and not _is_work_in_progress(fork):
             for vm, spans in waiting_vm_spans.items():
                 if _stays_down(cluster, cluster.vms[vm]):
-                    vm_courses[vm] = ComingCourse(tuple(spans))
+                    vm_courses[vm] = ForecastStates(tuple(spans))
             break
         if used_share > 1 or fork.now_ns - world.now_ns >= _HORIZON_NS:
             break
         on_progress(used_share)
         run.advance_to(fork, fork.now_ns + NANOSECONDS, watch)
     return RecoveryForecast(
-        vm_courses, {node: ComingCourse(tuple(spans)) for node, spans in node_spans.items() if spans}
+        vm_courses, {node: ForecastStates(tuple(spans)) for node, spans in node_spans.items() if spans}
     )
 
 

@@ -15,7 +15,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.engine.new_world import narrowed
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.cluster_wide import (
     affects_whole_cluster,
@@ -38,7 +38,7 @@ def reduced_state(world: World, request: Asked, variant: Variant = Variant.AS_IT
     small = narrowed(world, _vms_that_matter(world.cluster, request) | frozenset(vms_at_node))
     vm = getattr(request, "vm", None)
     if at is not None and vm in small.cluster.vms:
-        register.change_owner(small, msgspec.structs.replace(small.cluster.vms[vm], owner=at))
+        record_updates.change_owner(small, msgspec.structs.replace(small.cluster.vms[vm], owner=at))
     if variant is not Variant.AS_IT_IS and vm in small.cluster.vms:
         small.cluster = Cluster(with_storage(small.cluster.record(), vm, variant))
     return saved_world.snapshot(small)

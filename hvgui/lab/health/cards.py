@@ -26,9 +26,7 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, rate_failure
 from hvgui.cluster.rules.fault_domains import places
-from hvgui.cluster.rules.knowledge.capacity_needs import find_night_doubt
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
     MIGRATION_TIMES,
@@ -36,12 +34,14 @@ from hvgui.cluster.rules.knowledge.figures import (
     rests_on_stand_in,
     with_mark,
 )
+from hvgui.cluster.rules.knowledge.capacity_needs import find_night_doubt
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, open_faults
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.storage.pool_health import Loss, outlook
 from hvgui.cluster.rules.storage.storage_access import offline_pool_luns
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.growth import growth_card

@@ -31,27 +31,32 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.file.first_state import add_cluster_as_read
 from hvgui.lab.health.cards import cards_of, night_findings
+from hvgui.lab.health.changes_since_reading import as_stored, compare_readings
 from hvgui.lab.health.coverage import coverage
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.findings.apart import apart_findings
+from hvgui.lab.health.findings.anti_affinity import apart_findings
 from hvgui.lab.health.findings.backups import backup_findings
-from hvgui.lab.health.findings.bound_vms import bound_vm_findings
 from hvgui.lab.health.findings.capacity import capacity_findings
+from hvgui.lab.health.findings.current_problems import (
+    present_findings,
+    symptom_keys,
+    vms_on_one_connection,
+    vms_without_volume,
+)
 from hvgui.lab.health.findings.growth import growth_findings
 from hvgui.lab.health.findings.migration_networks import migration_network_findings
 from hvgui.lab.health.findings.pool_findings import pool_findings
-from hvgui.lab.health.findings.present import present_findings, symptom_keys, vms_on_one_connection, vms_without_volume
 from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
 from hvgui.lab.health.findings.space import space_findings
 from hvgui.lab.health.findings.standalone import host_cards, host_findings
+from hvgui.lab.health.findings.unmovable_vms import bound_vm_findings
 from hvgui.lab.health.findings.validated import validated_findings
 from hvgui.lab.health.findings.votes_and_witness import quorum_findings
 from hvgui.lab.health.logged_outages import with_lost_nodes, with_outages
 from hvgui.lab.health.not_read import not_read_findings
 from hvgui.lab.health.only_in_lab import RealFindings, may_lack_findings, only_in_lab, packed_as_read, real_cluster
 from hvgui.lab.health.questions import with_questions
-from hvgui.lab.health.since import as_stored, compare_readings
 from hvgui.lab.health.stopped_vms import with_unfixed_findings
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.messages.errors import LabError
@@ -59,9 +64,9 @@ from hvgui.lab.validation.running import ValidationPlan, ValidationProgress, run
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.findings.faults import open_fault_findings
-from hvgui.requests.findings.join import SHARED_FINDERS
-from hvgui.requests.findings.own_shares import share_findings
 from hvgui.requests.findings.parts import CRITICAL, vms_of
+from hvgui.requests.findings.request_warnings import SHARED_FINDERS
+from hvgui.requests.findings.self_hosted_shares import share_findings
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
 Progress = Callable[[float], None]

@@ -7,10 +7,10 @@ from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, checks_of
 from hvgui.cluster.rules.health.check import HealthCheck
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.knowledge.gap_index import is_missed_on_its_own
 from hvgui.cluster.rules.knowledge.gaps import gap_phrase, open_gaps
-from hvgui.cluster.rules.measurements.past_use import volume_trend
+from hvgui.cluster.rules.knowledge.unmodeled_faults import FAULT_TOPICS
+from hvgui.cluster.rules.measurements.usage_history import volume_trend
 from hvgui.cluster.rules.storage.storage_access import luns_outside_pool
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names

@@ -22,8 +22,8 @@ from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.failures.crashes import ClusterState, try_harmful_crashes
 from hvgui.lab.failures.verdicts import loss_as_tried, verdict_of_trial
 from hvgui.lab.maintenance.night import Tried
+from hvgui.requests.checks.drain_blockers import Stay
 from hvgui.requests.checks.drain_checks import bound_vms
-from hvgui.requests.checks.stays import Stay
 from hvgui.requests.failover_rules.n_minus_1 import MAX_PLACED, LossResult, SpareCapacity
 from hvgui.requests.verdicts.assessment import assess
 from hvgui.requests.verdicts.failure_text import (

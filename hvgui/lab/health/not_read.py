@@ -9,8 +9,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.results.severity import Urgency
-from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy, is_of_absent_nodes, open_gaps
+from hvgui.cluster.rules.knowledge.unmodeled_faults import FAULT_TOPICS
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.health.evidence import HealthEvidence
@@ -20,8 +20,8 @@ from hvgui.requests.findings.parts import (
     offered,
 )
 from hvgui.requests.health.report import HealthFinding, HealthFix
-from hvgui.requests.nodes.corrections import CorrectNodeMemory
-from hvgui.requests.vms.corrections import ConfirmTable
+from hvgui.requests.nodes.correct_hardware import CorrectNodeMemory
+from hvgui.requests.vms.correct_size_and_writes import ConfirmTable
 
 
 def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:

@@ -21,7 +21,7 @@ from hvgui.cluster.rules.knowledge.sources import SIZES, Subject, inputs_of, is_
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.inventory.comparing.entered_values import with_entered_values
-from hvgui.lab.messages.as_read import record_as_read
+from hvgui.lab.messages.cluster_as_read import record_as_read
 from hvgui.requests.health.report import HealthFinding, RealFinding
 
 NOT_READ = "not-read"

@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, MaintenanceChoices, NightFinding, WayOut
+from hvgui.cluster.results.maintenance_plan import (
+    WEAK_DRIVES,
+    Alternative,
+    FindingKind,
+    MaintenanceChoices,
+    NightFinding,
+)
 from hvgui.requests.findings.parts import vms_of
 from hvgui.requests.health.report import HealthFinding
 
@@ -16,12 +22,12 @@ _VM_BINDING_KINDS = frozenset(
 _PLAN_KINDS_OF_BOUND_VMS = (FindingKind.DOWNTIME, FindingKind.PROTECTED, FindingKind.STOPS)
 
 
-class FixesAndWays(NamedTuple):
+class FixesAndAlternatives(NamedTuple):
     """What can be done about a finding of a plan."""
 
     causes: tuple[HealthFinding, ...]
     """Findings of Health whose fixes change the lab."""
-    ways_out: tuple[WayOut, ...]
+    ways_out: tuple[Alternative, ...]
 
 
 def may_have_fixes(finding: NightFinding) -> bool:
@@ -30,13 +36,18 @@ def may_have_fixes(finding: NightFinding) -> bool:
     return holds_vms or finding.subject == WEAK_DRIVES
 
 
-def fixes_and_ways(finding: NightFinding, choices: MaintenanceChoices, health: Sequence[HealthFinding]) -> FixesAndWays:
-    """Return the fixes for the VMs of a finding, and its ways out. If all its VMs have a fix, no node is left out."""
+def fixes_and_ways(
+    finding: NightFinding, choices: MaintenanceChoices, health: Sequence[HealthFinding]
+) -> FixesAndAlternatives:
+    """Return the fixes for the VMs of a finding, and its alternatives.
+
+    If all its VMs have a fix, no node is left out.
+    """
     if not may_have_fixes(finding):
-        return FixesAndWays((), finding.ways_out)
+        return FixesAndAlternatives((), finding.ways_out)
     if finding.subject == WEAK_DRIVES:
         drives = (cause for cause in health if cause.kind == "drive-failing" and cause.fix.requests)
-        return FixesAndWays(tuple(drives), finding.ways_out)
+        return FixesAndAlternatives(tuple(drives), finding.ways_out)
     vms = set(finding.vms)
     fixable = (cause for cause in health if cause.kind in _VM_BINDING_KINDS and cause.fix.requests)
     causes = tuple(cause for cause in fixable if vms & cause.vms)
@@ -44,5 +55,5 @@ def fixes_and_ways(finding: NightFinding, choices: MaintenanceChoices, health: S
         # The plan itself can eject ISOs. But it only offers that if it frees all VMs of the finding.
         causes = tuple(cause for cause in causes if cause.kind != "local-iso")
     if vms - vms_of(causes):
-        return FixesAndWays(causes, finding.ways_out)
-    return FixesAndWays(causes, tuple(way for way in finding.ways_out if way.keeps_all_nodes_of(choices)))
+        return FixesAndAlternatives(causes, finding.ways_out)
+    return FixesAndAlternatives(causes, tuple(way for way in finding.ways_out if way.keeps_all_nodes_of(choices)))

@@ -13,8 +13,8 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
-from hvgui.cluster.rules.measurements.past_use import days_until_full
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of
+from hvgui.cluster.rules.measurements.usage_history import days_until_full
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, span_text
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes, in_seconds

@@ -26,7 +26,7 @@ from hvgui.cluster.records.past_migrations import MIN_TO_CALIBRATE, WITHIN_QUANT
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, MigrationTimings, Transport
-from hvgui.cluster.rules.knowledge.figures import vms_with_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import vms_with_stand_in
 from hvgui.cluster.rules.knowledge.sources import sources_with
 from hvgui.cluster.rules.live_migration import (
     cores_to_compress,

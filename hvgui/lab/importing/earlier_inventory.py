@@ -19,7 +19,7 @@ from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.lab.messages.as_read import record_as_read
+from hvgui.lab.messages.cluster_as_read import record_as_read
 
 
 def with_parts_of_lab(imported: ImportedInventory, path: Path, lab: ClusterRecord) -> ImportedInventory:

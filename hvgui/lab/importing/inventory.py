@@ -8,8 +8,8 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recognition import FileKind, kind_of
-from hvgui.lab.importing.finishing import finished, with_sorted_findings
 from hvgui.lab.importing.ongoing_failure import NodeFate, fate_findings, nodes_of_unknown_fate, with_ongoing_failure
+from hvgui.lab.importing.post_import import finished, with_sorted_findings
 
 
 def import_inventory(

@@ -8,11 +8,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import TaskKind, TaskState
-from hvgui.cluster.rules.knowledge.corrections import with_copy_speeds
+from hvgui.cluster.rules.knowledge.corrected_records import with_copy_speeds
 from hvgui.cluster.rules.measurements.copy_speeds import san_of
 from hvgui.cluster.rules.measurements.timed_jobs import MIN_TIMED_BYTES, MIN_TIMED_SECONDS
 from hvgui.cluster.values.ids import SanId
-from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.exchange.recording.events import JobOutcome
 
 _MAX_AT_ONCE = 1.1
 """A job that has shared the storage for a tenth of its time still counts as alone."""

@@ -19,22 +19,22 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.rules.measurements.timed_jobs import with_timed_jobs
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.inventory.accounting.causes import with_causes
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.exchange.inventory.gaps_and_faults.stopped_vm_causes import with_causes
 from hvgui.exchange.inventory.history.past_migrations import MAX_MIGRATIONS
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.merging.merge import lacks_node, merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import MEMBERSHIP_CHANGES, JobOutcome, SeenChange
+from hvgui.exchange.recording.events import MEMBERSHIP_CHANGES, JobOutcome, SeenChange
 from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.performance_history import recorded_series
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.step_records import StepEnd
-from hvgui.lab.importing.finishing import ABOUT_RECORDING, fitted_to_past, with_sorted_findings
 from hvgui.lab.importing.measured_copies import with_measured_copies
 from hvgui.lab.importing.ongoing_failure import with_running_timers
+from hvgui.lab.importing.post_import import ABOUT_RECORDING, fitted_to_past, with_sorted_findings
 from hvgui.lab.importing.present_state import with_reading
 from hvgui.lab.incidents.imported_logs import with_logged_faults
 

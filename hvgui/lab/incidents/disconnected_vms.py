@@ -6,7 +6,7 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.results.incident import SpanState, VmRecovery
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.incidents.courses import VmCourse
-from hvgui.lab.incidents.tracked import Incident
+from hvgui.lab.incidents.tracked_incidents import Incident
 
 
 class DisconnectedVms:

@@ -17,7 +17,7 @@ from hvgui.cluster.results.incident import Symptom, WhatHappened
 from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.lab.incidents.from_logs.forms import Sign, form_of
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning, form_of
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.migration_checks import processor_problems, storage_problems
 from hvgui.requests.checks.start_checks import switch_problems
@@ -57,7 +57,7 @@ def _migration_errors(happened: WhatHappened) -> Iterator[LoggedEvent]:
     for incident in happened.incidents:
         if any(part.symptom is Symptom.MIGRATION_FAILED for part in incident.parts):
             events = (event for line in incident.evidence for event in line.events)
-            yield from (event for event in events if form_of(event).sign is Sign.MIGRATION_FAILED)
+            yield from (event for event in events if form_of(event).sign is EventMeaning.MIGRATION_FAILED)
 
 
 def _attempt_before(attempts: Sequence[UnfinishedMigration], error: datetime) -> UnfinishedMigration | None:

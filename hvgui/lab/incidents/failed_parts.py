@@ -7,7 +7,7 @@ from hvgui.cluster.results.incident import IncidentCause, SpanState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.lab.incidents import event_codes as codes
 from hvgui.lab.incidents.courses import PartCourse
-from hvgui.lab.incidents.tracked import Outage
+from hvgui.lab.incidents.tracked_incidents import Outage
 from hvgui.lab.messages.old_events import reason_of
 
 _HANG_STOP_CODE = 0x9E

@@ -32,7 +32,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.incidents import event_codes as codes
 from hvgui.lab.incidents.courses import PartCourse, VmCourse
 from hvgui.lab.incidents.incident_log import IncidentLog
-from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage, SettingChanges
+from hvgui.lab.incidents.tracked_incidents import DrainIncident, Incident, Maintenance, Outage, SettingChanges
 from hvgui.lab.messages.old_events import failed_objects
 
 

@@ -105,7 +105,7 @@ def _with_unread(logged: WhatHappened, began_ns: int, ended_ns: int) -> WhatHapp
 
 @lru_cache(maxsize=2)
 def _account_as_read(packed_logs: bytes, as_read: ClusterAsRead, zero_ms: int) -> WhatHappened | None:
-    from hvgui.lab.messages.as_read import record_as_read  # noqa: PLC0415  it brings the engine along
+    from hvgui.lab.messages.cluster_as_read import record_as_read  # noqa: PLC0415  it brings the engine along
 
     record = record_as_read(as_read)
     if record is None:

@@ -30,7 +30,7 @@ from hvgui.lab.incidents.disconnected_vms import DisconnectedVms
 from hvgui.lab.incidents.failed_parts import FailedParts, add_storage_of_vm
 from hvgui.lab.incidents.former_names import FormerNames
 from hvgui.lab.incidents.stopped_vms import StoppedVms
-from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage, SettingChanges
+from hvgui.lab.incidents.tracked_incidents import DrainIncident, Incident, Maintenance, Outage, SettingChanges
 from hvgui.lab.messages.old_events import reason_of
 
 _TOGETHER_NS = nanoseconds(15.0)

@@ -8,7 +8,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.lab.incidents import event_codes as codes
 from hvgui.lab.incidents.courses import VmCourse
-from hvgui.lab.incidents.tracked import Incident
+from hvgui.lab.incidents.tracked_incidents import Incident
 
 _KEEP_MEMORY = frozenset({"paused-critical", "preempted", "save-began"})
 

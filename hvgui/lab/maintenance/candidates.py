@@ -1,4 +1,7 @@
-"""Proposes changes to a plan's choices that might remove a finding. `ways_out.py` simulates them to see which do."""
+"""Proposes changes to a plan's choices that might remove a finding.
+
+`alternatives.py` simulates them to see which do.
+"""
 
 from __future__ import annotations
 
@@ -10,9 +13,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     MaintenanceChoices,
     NightFinding,
-    WayOut,
 )
 from hvgui.cluster.rules.live_migration import live_migration_default, transport_of
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -35,30 +38,30 @@ class Candidates:
         self._choices = choices
         self._protected = protected_vms(cluster, choices)
 
-    def for_other_runs(self, finding: NightFinding) -> Iterator[WayOut]:
+    def for_other_runs(self, finding: NightFinding) -> Iterator[Alternative]:
         """Yield the candidates for a finding that only occurs with other random seeds."""
         if finding.vms:
             yield from self._shorter_blackouts()
         elif self._choices.unmovable is Unmovable.STOP_PLAN:
-            yield WayOut("Shut down VMs that can't move", replace(self._choices, unmovable=Unmovable.SHUT_DOWN))
+            yield Alternative("Shut down VMs that can't move", replace(self._choices, unmovable=Unmovable.SHUT_DOWN))
         yield from self._gentler()
         yield from self._leaving_out({self._cluster.vms[vm].owner for vm in finding.vms})
 
-    def _gentler(self) -> Iterator[WayOut]:
+    def _gentler(self) -> Iterator[Alternative]:
         """Return the choices that put fewer VMs, or other ones, on the remaining nodes."""
         choices = self._choices
         if (half := choices.nodes_at_once // 2) > 1:
-            yield WayOut(f"Take {half} nodes at once", replace(choices, nodes_at_once=half))
+            yield Alternative(f"Take {half} nodes at once", replace(choices, nodes_at_once=half))
         yield from self._one_at_a_time()
         yield from self._moving_back()
         # If VMs move back, each node finds the cluster in the same state, whatever the order.
         if not choices.moves_back and len(choices.nodes) > 1:
-            yield WayOut("Reverse the order", replace(choices, nodes=choices.nodes[::-1]))
+            yield Alternative("Reverse the order", replace(choices, nodes=choices.nodes[::-1]))
         if 1 < choices.nodes_at_once < len(choices.nodes):
             mixed = choices.nodes[::2] + choices.nodes[1::2]
-            yield WayOut("Group the nodes differently", replace(choices, nodes=mixed))
+            yield Alternative("Group the nodes differently", replace(choices, nodes=mixed))
 
-    def _leaving_out(self, nodes: Collection[NodeId]) -> Iterator[WayOut]:
+    def _leaving_out(self, nodes: Collection[NodeId]) -> Iterator[Alternative]:
         choices = self._choices
         remaining = tuple(node for node in choices.nodes if node not in nodes)
         left_out = [node for node in choices.nodes if node in nodes]
@@ -76,43 +79,43 @@ class Candidates:
         which = plural(len(left_out), names, f"{len(left_out)} nodes")
         is_not = plural(len(left_out), "isn't", "aren't")
         done = "upgraded" if choices.is_upgrade else "patched"
-        yield WayOut(f"Leave out {which}", other, f"{names} {is_not} {done}.")
+        yield Alternative(f"Leave out {which}", other, f"{names} {is_not} {done}.")
 
-    def _allowing(self, vms: Sequence[VmId]) -> Iterator[WayOut]:
+    def _allowing(self, vms: Sequence[VmId]) -> Iterator[Alternative]:
         if vms:
             which = plural(len(vms), self._cluster.vms[vms[0]].name, f"{len(vms):,} VMs")
             label = f"Allow interrupting {which}"
             rest = tuple(sorted(self._protected.difference(vms)))
-            yield WayOut(label, replace(self._choices, protected_vms=rest, protected_tags=()))
+            yield Alternative(label, replace(self._choices, protected_vms=rest, protected_tags=()))
 
-    def _one_at_a_time(self) -> Iterator[WayOut]:
+    def _one_at_a_time(self) -> Iterator[Alternative]:
         if self._choices.nodes_at_once > 1:
-            yield WayOut("Take one node at a time", replace(self._choices, nodes_at_once=1))
+            yield Alternative("Take one node at a time", replace(self._choices, nodes_at_once=1))
 
-    def _moving_back(self) -> Iterator[WayOut]:
+    def _moving_back(self) -> Iterator[Alternative]:
         if not self._choices.moves_back and not self._choices.is_upgrade:
-            yield WayOut("Move VMs back", replace(self._choices, moves_back=True))
+            yield Alternative("Move VMs back", replace(self._choices, moves_back=True))
 
-    def _live_migrating(self, vms: Iterable[VmId]) -> Iterator[WayOut]:
+    def _live_migrating(self, vms: Iterable[VmId]) -> Iterator[Alternative]:
         cluster = self._cluster
         has_settings = capabilities(cluster.profile).functional_level and not self._choices.live_migrates_all
         if has_settings and any(is_interrupted_by_settings(cluster, cluster.vms[vm]) for vm in vms):
             effect = "Drains live-migrate VMs of every priority and move type from then on."
-            yield WayOut("Use live migration", replace(self._choices, live_migrates_all=True), effect)
+            yield Alternative("Use live migration", replace(self._choices, live_migrates_all=True), effect)
 
-    def _ejecting(self, vms: Iterable[VmId]) -> Iterator[WayOut]:
+    def _ejecting(self, vms: Iterable[VmId]) -> Iterator[Alternative]:
         held = held_by_isos(self._cluster, self._choices)
         if not self._choices.ejects_isos and not set(held).isdisjoint(vms):
             label = "Eject the ISO" if len(held) == 1 else "Eject the ISOs"
             effect = f"The night begins by emptying the DVD drive of {vm_names(self._cluster, held)}."
-            yield WayOut(label, replace(self._choices, ejects_isos=True), effect)
+            yield Alternative(label, replace(self._choices, ejects_isos=True), effect)
 
-    def _shorter_blackouts(self) -> Iterator[WayOut]:
+    def _shorter_blackouts(self) -> Iterator[Alternative]:
         cluster, choices = self._cluster, self._choices
         if not capabilities(cluster.profile).functional_level:
             return
         if (choices.simultaneous_migrations or live_migration_default(cluster)) > 1:
-            yield WayOut("Migrate one VM at a time", replace(choices, simultaneous_migrations=1))
+            yield Alternative("Migrate one VM at a time", replace(choices, simultaneous_migrations=1))
         for transport, name in ((Transport.SMB, "SMB"), (Transport.COMPRESSION, "compression")):
             if transport is not (choices.transport or transport_of(cluster)):
-                yield WayOut(f"Migrate with {name}", replace(choices, transport=transport))
+                yield Alternative(f"Migrate with {name}", replace(choices, transport=transport))

@@ -20,7 +20,7 @@ from hvgui.cluster.rules.measurements.patch_times import MAX_STEP_SECONDS, MIN_R
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.lab.maintenance.basis import usual_times
+from hvgui.lab.maintenance.data_sources import usual_times
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
 from hvgui.requests.checks.maintenance_checks import held_by_isos

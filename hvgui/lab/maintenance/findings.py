@@ -3,8 +3,8 @@
 `findings_of` lists all kinds. What prevents the plan and the plain notes are worded here, and the rest in
 `findings_on_interruptions.py`, `findings_on_placement.py`, `findings_of_all_runs.py` and `real_night.py`.
 
-VMs with the same trouble share a finding, so the number of findings doesn't grow with the cluster. The ways out that
-findings have here are only candidates: `ways_out.py` simulates each one, and keeps those that help.
+VMs with the same trouble share a finding, so the number of findings doesn't grow with the cluster. The alternatives
+that findings have here are only candidates: `alternatives.py` simulates each one, and keeps those that help.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     FindingKind,
     MaintenanceChoices,
     Night,
     NightFinding,
     NodeResult,
-    WayOut,
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
@@ -84,7 +84,7 @@ def new_troubles(before: Iterable[NightFinding], after: Iterable[NightFinding]) 
 
     def is_new(finding: NightFinding) -> bool:
         if finding.kind is FindingKind.LONG_BLACKOUT:
-            # It's what remains of an interruption that a way out removes.
+            # It's what remains of an interruption that an alternative removes.
             return False
         if finding.kind in vm_kinds:
             return any((finding.kind, vm) not in vms for vm in finding.vms)
@@ -113,12 +113,14 @@ class _ObstacleFindings(FindingMaker):
             return
         ways = [*self._one_at_a_time()]
         if choices.has_failure:
-            ways.insert(0, WayOut("Remove the failure", choices.without_failure))
+            ways.insert(0, Alternative("Remove the failure", choices.without_failure))
         elif failed:
             bound = [node for node in choices.nodes if bound_vms(cluster, node)]
             ways += self._ejecting(vm for node in failed for vm in cluster.vms_on(node))
             if choices.unmovable is Unmovable.STOP_PLAN:
-                ways.append(WayOut("Shut down VMs that can't move", replace(choices, unmovable=Unmovable.SHUT_DOWN)))
+                ways.append(
+                    Alternative("Shut down VMs that can't move", replace(choices, unmovable=Unmovable.SHUT_DOWN))
+                )
                 failed_again = (*failed, *bound)
             else:
                 failed_again = failed
@@ -176,7 +178,7 @@ def _notes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFindi
 
 
 def _simulated_failure(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[NightFinding]:
-    """Report that the night includes a simulated failure, with a way out that removes it."""
+    """Report that the night includes a simulated failure, with an alternative that removes it."""
     failures = [f"{node_name(cluster, node)} doesn't come back" for node in choices.stays_down]
     if choices.also_fails:
         first, other = (node_name(cluster, node) for node in choices.also_fails)
@@ -185,5 +187,5 @@ def _simulated_failure(cluster: Cluster, choices: MaintenanceChoices) -> Iterato
         text = (
             f"This night includes a simulated failure: {list_names(failures)}. Other risks and shortcuts aren't tried."
         )
-        way = WayOut("Remove the failure", choices.without_failure)
+        way = Alternative("Remove the failure", choices.without_failure)
         yield NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, text, (way,), subject=SIMULATED_FAILURE)

@@ -15,6 +15,7 @@ from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import clients_sentences, longest_blackout_text
 from hvgui.cluster.results.maintenance_plan import (
     RUNS,
+    Alternative,
     FindingKind,
     MaintenanceChoices,
     Night,
@@ -22,7 +23,6 @@ from hvgui.cluster.results.maintenance_plan import (
     NightStep,
     OtherRun,
     VmNight,
-    WayOut,
     format_minutes,
     worst_first,
 )
@@ -32,8 +32,8 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds, nanoseconds
-from hvgui.lab.maintenance.basis import fit_night
 from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, window_of
+from hvgui.lab.maintenance.data_sources import fit_night
 from hvgui.lab.maintenance.night_harm import blackout_of
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.nodes.maintenance import USUAL_SPREAD
@@ -111,14 +111,14 @@ def _too_long(
     yield NightFinding(FindingKind.TOO_LONG, rating, text, ways, start_ns=end_ns, end_ns=max(ends))
 
 
-def _longer_window(calendar: Calendar, choices: MaintenanceChoices, until_ns: int) -> tuple[WayOut, ...]:
-    """Return the way out that lets the window last until then, unless that is too long."""
+def _longer_window(calendar: Calendar, choices: MaintenanceChoices, until_ns: int) -> tuple[Alternative, ...]:
+    """Return the alternative that lets the window last until then, unless that is too long."""
     start_ns, end_ns = window_of(choices)
     needed_ns = -(-until_ns // _QUARTER_HOUR_NS) * _QUARTER_HOUR_NS  # rounded up
     if needed_ns - start_ns > MAX_DAYS * DAY_NS:
         return ()
     effect = f"The window is {format_minutes(in_seconds(needed_ns - end_ns))} longer, with room for slower nights."
-    return (WayOut(f"End at {calendar.date_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), effect),)
+    return (Alternative(f"End at {calendar.date_and_time(needed_ns)}", replace(choices, end_ns=needed_ns), effect),)
 
 
 def _repair_estimate(

@@ -13,13 +13,13 @@ from hvgui.cluster.records.settings import Unmovable
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     Downtime,
     FindingKind,
     MaintenanceChoices,
     Night,
     NightFinding,
     NodeResult,
-    WayOut,
     format_minutes,
     format_total_downtime,
 )
@@ -167,7 +167,7 @@ class InterruptionFindings(FindingMaker):
             why = f"{cluster.vms[first].name} can't leave {node} because {stay.reason}."
             text = why if len(vms) == 1 else f"{text} For example, {why}"
         text += " " + self._duration_sentence(cause, vms, times, start_ns, end_ns)
-        ways: list[WayOut] = []
+        ways: list[Alternative] = []
         if cause in _BY_SETTINGS:
             ways += self._live_migrating(vms)
         if cause is StopCause.STAYS:

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     FindingKind,
     NightFinding,
-    WayOut,
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import VmId
@@ -118,7 +118,7 @@ class PlacementFindings(FindingMaker):
                 by_code["" if event is None else event.code].append(vm_night.vm)
         can_turn_off = any(event.code == BALANCED for event in strayed.values())
         effect = "It stays off until you turn it on again."
-        off = WayOut("Turn off load balancing", replace(choices, turns_off_balancing=True), effect)
+        off = Alternative("Turn off load balancing", replace(choices, turns_off_balancing=True), effect)
         for code, vms in by_code.items():
             first = by_priority(cluster, vms)[0]
             is_one = len(vms) == 1

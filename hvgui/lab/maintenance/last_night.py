@@ -26,8 +26,8 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.lab.maintenance.basis import fit_text, usual_times
 from hvgui.lab.maintenance.choices import PlanError, filled_in
+from hvgui.lab.maintenance.data_sources import fit_text, usual_times
 from hvgui.lab.maintenance.night import typical_night, world_at_start
 from hvgui.lab.what_if.trial import Pause
 

@@ -1,7 +1,7 @@
 """Plans maintenance in stages. `plan_maintenance` is the entry point, and `Planner` runs the stages:
 
 1. The night with the lab's own random seed (`night.py`).
-2. The ways out of its findings (`ways_out.py`).
+2. The alternatives for its findings (`alternatives.py`).
 3. The same night with other seeds, which gives the range of its end (`findings_of_all_runs.py`).
 4. What happens if a node fails meanwhile (`risks.py`).
 5. Other choices that save time (`shortening.py`).
@@ -37,9 +37,10 @@ from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
-from hvgui.lab.maintenance.basis import sources_of_plan
-from hvgui.lab.maintenance.can_lose import can_lose_of
+from hvgui.lab.maintenance.alternatives import is_uncertain, with_ways_out, with_ways_out_of_other_runs
 from hvgui.lab.maintenance.choices import filled_in, node_nights, plan_title, window_of
+from hvgui.lab.maintenance.data_sources import sources_of_plan
+from hvgui.lab.maintenance.fault_tolerance import can_lose_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
 from hvgui.lab.maintenance.first_estimate import first_estimate
 from hvgui.lab.maintenance.headline import headline_of
@@ -56,7 +57,6 @@ from hvgui.lab.maintenance.night import (
 from hvgui.lab.maintenance.real_night import not_checked_at_night
 from hvgui.lab.maintenance.risks import with_risks
 from hvgui.lab.maintenance.shortening import with_shortcuts
-from hvgui.lab.maintenance.ways_out import is_uncertain, with_ways_out, with_ways_out_of_other_runs
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.trial import Pause
 from hvgui.lab.workers.process_pool import ProgressCallback, between_steps, share_news
@@ -170,7 +170,7 @@ class Planner:
     def _with_shortcuts(
         self, forecast: MaintenanceForecast, start: bytes, *, tries_ways_out: bool
     ) -> MaintenanceForecast:
-        """Run the last stage. Before it come the ways out of troubles that only other seeds have."""
+        """Run the last stage. Before it come the alternatives for troubles that only other seeds have."""
         if tries_ways_out:
             # This may take all seeds again, so it comes after the risks, which it would hold up.
             rounds = with_ways_out_of_other_runs(self._cluster, forecast)

@@ -17,12 +17,12 @@ from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.forecasts.finding_remarks import caveats_of_many_moves
 from hvgui.requests.checks.drain_checks import not_clustered
-from hvgui.requests.checks.equipment import stop_warnings
 from hvgui.requests.checks.move_warnings import (
     emptying_problems,
 )
+from hvgui.requests.checks.vm_feature_warnings import stop_warnings
 from hvgui.requests.findings.gaps import finding_kind_of
-from hvgui.requests.findings.join import FindingWarning, endangering, warnings_of
+from hvgui.requests.findings.request_warnings import FindingWarning, endangering, warnings_of
 from hvgui.requests.findings.unknowns import (
     not_checked_of,
     unknown_warnings,

@@ -15,13 +15,13 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, PlanState
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
     NightFinding,
     NodeRisk,
     Risk,
-    WayOut,
     worst_first,
 )
 from hvgui.cluster.results.rating import Rating
@@ -29,9 +29,9 @@ from hvgui.cluster.values.calendar import DAY_NS  # noqa: F401  released here
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.engine.state.world import World
-from hvgui.lab.maintenance.can_lose import can_lose_of  # noqa: F401  released here
 from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND
 from hvgui.lab.maintenance.choices import MAX_DAYS  # noqa: F401  released here
+from hvgui.lab.maintenance.fault_tolerance import can_lose_of  # noqa: F401  released here
 from hvgui.lab.maintenance.findings import new_troubles
 from hvgui.lab.maintenance.night import (
     AFTERMATH_NS,  # noqa: F401  released here
@@ -152,14 +152,14 @@ def _consequence(risk: Risk) -> str:
 
 def _ways_to_try(
     cluster: Cluster, choices: MaintenanceChoices, node_risk: NodeRisk, kind: FindingKind
-) -> Iterator[WayOut]:
+) -> Iterator[Alternative]:
     """Yield the choices with which the chart and a rehearsal show the failure."""
     if kind is FindingKind.NODE_STAYS_DOWN:
         effect = f"Shows the night in which {node_risk.name} doesn't come back."
-        yield WayOut("Try it", replace(choices, stays_down=(node_risk.node,)), effect)
+        yield Alternative("Try it", replace(choices, stays_down=(node_risk.node,)), effect)
     elif (other := node_risk.another_fails.other) is not None:
         effect = f"Shows the night in which {node_name(cluster, other)} fails when {node_risk.name} has shut down."
-        yield WayOut("Try it", replace(choices, also_fails=(node_risk.node, other)), effect)
+        yield Alternative("Try it", replace(choices, also_fails=(node_risk.node, other)), effect)
 
 
 def _with_rest_of_night(forecast: MaintenanceForecast, findings: Sequence[NightFinding]) -> Rounds[list[NightFinding]]:
@@ -205,7 +205,7 @@ def _with_remedies(
     nights = dict(zip(others, results[: len(others)], strict=True))
     risks_with = dict(zip(others, results[len(others) :], strict=True))
 
-    def helping(finding: NightFinding) -> Iterator[WayOut]:
+    def helping(finding: NightFinding) -> Iterator[Alternative]:
         for way in candidates[finding]:
             tried: Tried = nights[way.choices]
             troubles = new_troubles(forecast.findings, tried.findings)
@@ -226,18 +226,18 @@ def _with_remedies(
     return list(map(with_remedies, findings))
 
 
-def _remedies(cluster: Cluster, choices: MaintenanceChoices, finding: NightFinding) -> Iterator[WayOut]:
+def _remedies(cluster: Cluster, choices: MaintenanceChoices, finding: NightFinding) -> Iterator[Alternative]:
     """Yield the other choices that might remove a risk."""
     if not finding.rating.is_trouble:
         return
     if choices.nodes_at_once > 1:
-        yield WayOut("Take one node at a time", replace(choices, nodes_at_once=1))
+        yield Alternative("Take one node at a time", replace(choices, nodes_at_once=1))
     if not choices.moves_back:
         if not choices.is_upgrade:
-            yield WayOut("Move VMs back", replace(choices, moves_back=True))
+            yield Alternative("Move VMs back", replace(choices, moves_back=True))
         # If VMs move back, each node finds the cluster in the same state, whatever the order.
         if len(choices.nodes) > 1:
-            yield WayOut("Reverse the order", replace(choices, nodes=choices.nodes[::-1]))
+            yield Alternative("Reverse the order", replace(choices, nodes=choices.nodes[::-1]))
     rest = tuple(node for node in choices.nodes if node not in finding.nodes)
     if len(finding.nodes) <= min(MAX_OF_A_KIND, len(rest)):
         names = [node_name(cluster, node) for node in finding.nodes]
@@ -245,7 +245,7 @@ def _remedies(cluster: Cluster, choices: MaintenanceChoices, finding: NightFindi
         is_not = plural(len(names), "isn't", "aren't")
         done = "upgraded" if choices.is_upgrade else "patched"
         without = replace(choices, nodes=rest, nodes_at_once=min(choices.nodes_at_once, len(rest)))
-        yield WayOut(f"Leave out {which}", without, f"{list_names(names)} {is_not} {done}.")
+        yield Alternative(f"Leave out {which}", without, f"{list_names(names)} {is_not} {done}.")
 
 
 def _is_removed(finding: NightFinding, before: Sequence[NodeRisk], after: Sequence[NodeRisk]) -> bool:

@@ -19,6 +19,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import RepairSpeed
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
@@ -26,7 +27,6 @@ from hvgui.cluster.results.maintenance_plan import (
     NightFinding,
     NightStep,
     Shortcut,
-    WayOut,
     format_minutes,
 )
 from hvgui.cluster.results.rating import Rating
@@ -37,8 +37,8 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import nanoseconds
-from hvgui.lab.maintenance.can_lose import least_to_lose, rank_of
 from hvgui.lab.maintenance.choices import usual_order
+from hvgui.lab.maintenance.fault_tolerance import least_to_lose, rank_of
 from hvgui.lab.maintenance.findings import new_troubles
 from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
 from hvgui.requests.checks.maintenance_checks import FEWER_AT_ONCE, ONE_AT_A_TIME
@@ -374,15 +374,18 @@ class _Judge:
             effect += f" {price}"
         if idea.levers & _SETTINGS:
             effect += " The runbook sets the settings back afterward, and the lab keeps them."
-        way = WayOut(idea.label, idea.choices, effect)
+        way = Alternative(idea.label, idea.choices, effect)
         return Shortcut(f"{text} {price}".rstrip(), way, self.saved(idea))
 
     def with_ways_to_fit(self, finding: NightFinding, shortcuts: Sequence[Shortcut]) -> NightFinding:
-        """Return a finding. If it says that the night is too long, the first shortcuts that fit become its ways out."""
+        """Return a finding.
+
+        If it says that the night is too long, the first shortcuts that fit become its alternatives.
+        """
         if finding.kind is not FindingKind.TOO_LONG:
             return finding
         forecast = self._forecast
-        ends: Mapping[WayOut, int] = {
+        ends: Mapping[Alternative, int] = {
             shortcut.way: self._tried[shortcut.way.choices].night.end_ns for shortcut in shortcuts
         }
         # With other seeds and at the slow end of guessed speeds, their nights will be longer by about as much as this.

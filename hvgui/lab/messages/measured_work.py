@@ -11,7 +11,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 
 if TYPE_CHECKING:  # Every lab imports this file before its first paint.
-    from hvgui.exchange.recording.happenings import FixedForecast, JobOutcome
+    from hvgui.exchange.recording.events import FixedForecast, JobOutcome
 
 _SAME_START_NS = 2 * NANOSECONDS
 

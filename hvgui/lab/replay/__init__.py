@@ -4,6 +4,6 @@ A *script* is the cluster before the outage, with the failures and repairs that 
 change that is made to that cluster first, such as a witness or more memory.
 
 Begin with `answers.py`. It gets a script (`script.py`) from `from_lab.py` or `from_account.py`, checks with
-`faithfulness.py` that its replay gives what happened, and lets `trials.py` try the changes of `precautions.py`.
+`fidelity.py` that its replay gives what happened, and lets `trials.py` try the changes of `precautions.py`.
 `advice.py` has the question and the result.
 """

@@ -21,7 +21,7 @@ from hvgui.lab.replay.advice import (
     ReplayQuestion,
 )
 from hvgui.lab.replay.downtimes import Downtimes, downtimes_of
-from hvgui.lab.replay.faithfulness import are_close, difference_in_course, difference_in_time
+from hvgui.lab.replay.fidelity import are_close, difference_in_course, difference_in_time
 from hvgui.lab.replay.script import Pause, ReplayRun, ReplayScript, ReplaySource, play, prepared
 from hvgui.lab.replay.trials import best_precautions
 

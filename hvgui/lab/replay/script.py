@@ -12,9 +12,9 @@ from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine import run
 from hvgui.engine.procedures.nodes.planned_requests import RequestDue, plan_request
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.world import Recorder, Silent, World
-from hvgui.lab.failures.rest import run_to_rest
+from hvgui.lab.failures.steady_state import run_to_rest
 from hvgui.lab.failures.trial import incidents_in
 from hvgui.lab.file.opening import LabHistory
 from hvgui.lab.file.reading import LoggedRequest
@@ -89,7 +89,7 @@ def prepared(script: ReplayScript, precaution: Precaution | None) -> tuple[World
         plan_request(world, time_ns, entry)
     if precaution is not None:
         for vm, node in precaution.placements:
-            register.change_owner(world, replace(world.cluster.vms[vm], owner=node))
+            record_updates.change_owner(world, replace(world.cluster.vms[vm], owner=node))
     run.advance_to(world, world.now_ns, Silent())
     first = world.fork()
     commands = []

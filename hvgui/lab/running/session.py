@@ -26,7 +26,6 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.files.sqlite_files import real_path
 from hvgui.lab.file.autosave import Autosave
-from hvgui.lab.file.drafts import remove_abandoned_drafts
 from hvgui.lab.file.locking import lock_for_writing
 from hvgui.lab.file.metric_history import PackedMetrics, read_memory_by_vm, read_node_metrics, read_vm_metrics
 from hvgui.lab.file.new_paths import SUFFIX, free_path, labs_folder  # noqa: F401  SUFFIX is a released name here
@@ -36,6 +35,7 @@ from hvgui.lab.file.reading import (
     read_lab,
 )
 from hvgui.lab.file.salvage import salvage
+from hvgui.lab.file.temporary_files import remove_abandoned_drafts
 from hvgui.lab.messages.errors import CLOSED, LabError
 from hvgui.lab.messages.frames import (
     BranchComparison,

@@ -44,7 +44,7 @@ from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disk_plan import DiskToAdd, ExistingDisk, NewDisk, PassThroughDisk
 from hvgui.requests.checks.incoming_vm import ExportFacts
 from hvgui.requests.checks.new_vm_checks import next_id
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     ENTERABLE,
     service_key,
 )

@@ -30,7 +30,7 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.lab.failures.crashes import ClusterState
-from hvgui.lab.validation import bases
+from hvgui.lab.validation import required_facts
 from hvgui.lab.validation.unknowns import Basis, Examined, UnknownFact, examined, node_failures
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 from hvgui.requests.health.report import HealthFinding
@@ -144,7 +144,7 @@ class ValidatedCluster:
         stopping = [] if self.cluster.absent_nodes else self.essential_nodes
         return no_witness(self.cluster, stopping)
 
-    def unknown(self, rests_on: bases.Bases) -> list[UnknownFact]:
+    def unknown(self, rests_on: required_facts.Bases) -> list[UnknownFact]:
         """Return what the lab lacks of these facts, each once."""
         if not self.is_imported:
             return []
@@ -153,11 +153,11 @@ class ValidatedCluster:
                 self._unknown[basis] = tuple(basis(self.cluster))
         return list(dict.fromkeys(fact for basis in rests_on for fact in self._unknown[basis]))
 
-    def knows(self, rests_on: bases.Bases, node: Node) -> bool:
+    def knows(self, rests_on: required_facts.Bases, node: Node) -> bool:
         """Return whether a node's value is known, and not just assumed."""
         return not any(fact.concerns(examined((node,))) for fact in self.unknown(rests_on))
 
-    def comparable(self, rests_on: bases.Bases, simulated: Misconfiguration | None = None) -> tuple[Node, ...]:
+    def comparable(self, rests_on: required_facts.Bases, simulated: Misconfiguration | None = None) -> tuple[Node, ...]:
         """Return the nodes whose values are known. A simulated difference is compared with the lab's values of all."""
         if simulated is not None and any(simulated.value in node.set_up_wrongly for node in self.nodes):
             return self.nodes
@@ -304,21 +304,23 @@ def needs_witness(subject: ValidatedCluster) -> str:
 def needs_vms_and_nodes(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs VMs and several nodes."""
     # Even if no VM could be read, it may be certain that a node's failure stops the cluster.
-    may_have_vms = not subject.clustered_vms and subject.unknown(bases.VMS) and subject.unknown((node_failures,))
+    may_have_vms = (
+        not subject.clustered_vms and subject.unknown(required_facts.VMS) and subject.unknown((node_failures,))
+    )
     reason = needs_cluster(subject) if may_have_vms else needs_vms(subject)
     return reason or needs_several_nodes(subject)
 
 
-APPLIES_BY: dict[Need, bases.Bases] = {
-    needs_several_nodes: bases.NODES,
-    needs_storage_system: bases.DISKS,
-    needs_testable_disks: bases.DISKS,
-    needs_shared_volumes: bases.VOLUMES,
-    needs_disks: bases.DISKS,
-    needs_pool: bases.POOL,
-    needs_witness: bases.QUORUM,
-    needs_vms: bases.VMS,
-    needs_vms_and_nodes: (*bases.NODES, *bases.VMS),
+APPLIES_BY: dict[Need, required_facts.Bases] = {
+    needs_several_nodes: required_facts.NODES,
+    needs_storage_system: required_facts.DISKS,
+    needs_testable_disks: required_facts.DISKS,
+    needs_shared_volumes: required_facts.VOLUMES,
+    needs_disks: required_facts.DISKS,
+    needs_pool: required_facts.POOL,
+    needs_witness: required_facts.QUORUM,
+    needs_vms: required_facts.VMS,
+    needs_vms_and_nodes: (*required_facts.NODES, *required_facts.VMS),
 }
 """The facts that decide whether a test applies. A cluster whose VMs weren't read isn't one without VMs."""
 

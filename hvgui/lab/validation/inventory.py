@@ -7,13 +7,13 @@ from collections.abc import Callable, Iterator
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.validation import Listing, ValidationFinding
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second, path_is_up
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
-from hvgui.lab.validation import bases
+from hvgui.lab.validation import required_facts
 from hvgui.lab.validation.definitions import (
     NOT_KNOWN,
     Check,
@@ -41,7 +41,9 @@ def _listing_by_node(
     return listing
 
 
-def _cells_if_known(subject: ValidatedCluster, node: Node, needed_facts: bases.Bases, *cells: str) -> tuple[str, ...]:
+def _cells_if_known(
+    subject: ValidatedCluster, node: Node, needed_facts: required_facts.Bases, *cells: str
+) -> tuple[str, ...]:
     """Return the cells, unless their values are only assumed."""
     if subject.knows(needed_facts, node):
         return cells
@@ -57,8 +59,8 @@ def _system_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (
         node.manufacturer or _UNKNOWN,
         node.model or _UNKNOWN,
-        *_cells_if_known(subject, node, bases.DOMAIN, node.domain or "none"),
-        *_cells_if_known(subject, node, bases.SYSTEM_DRIVES, node.system_drive),
+        *_cells_if_known(subject, node, required_facts.DOMAIN, node.domain or "none"),
+        *_cells_if_known(subject, node, required_facts.SYSTEM_DRIVES, node.system_drive),
     )
 
 
@@ -66,7 +68,9 @@ def _processor_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     processor = node.processor
     shape = processor.shape
     slat = "yes" if processor.slat else "no"
-    cells = _cells_if_known(subject, node, bases.PROCESSORS, processor.model, shape, str(processor.logical), slat)
+    cells = _cells_if_known(
+        subject, node, required_facts.PROCESSORS, processor.model, shape, str(processor.logical), slat
+    )
     virtualization = _cell_unless_imported(subject, "yes") if node.hardware_virtualisation else "no"
     return (*cells, virtualization)
 
@@ -80,21 +84,21 @@ def _memory_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
         marked(format_bytes(cluster.assigned_bytes_on(node.id)), is_use_assumed),
         marked(format_bytes(max(0, cluster.free_bytes_on(node.id))), is_use_assumed),
     )
-    return _cells_if_known(subject, node, bases.MEMORY, *sizes)
+    return _cells_if_known(subject, node, required_facts.MEMORY, *sizes)
 
 
 def _operating_system_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (
         *_cells_if_known(
-            subject, node, bases.RELEASES, subject.system_of(node), node.installation.service_pack or "none"
+            subject, node, required_facts.RELEASES, subject.system_of(node), node.installation.service_pack or "none"
         ),
-        *_cells_if_known(subject, node, bases.OPTIONS, node.installation.option.value),
-        *_cells_if_known(subject, node, bases.ARCHITECTURES, node.installation.architecture),
+        *_cells_if_known(subject, node, required_facts.OPTIONS, node.installation.option.value),
+        *_cells_if_known(subject, node, required_facts.ARCHITECTURES, node.installation.architecture),
     )
 
 
 def _update_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    return _cells_if_known(subject, node, bases.UPDATES, ", ".join(node.installation.updates) or "none")
+    return _cells_if_known(subject, node, required_facts.UPDATES, ", ".join(node.installation.updates) or "none")
 
 
 def _driver_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:

@@ -36,9 +36,9 @@ from hvgui.lab.validation import (
     system_configuration,
     vms,
 )
-from hvgui.lab.validation.bases import ANYTHING, BASES, FROM_ASSUMPTION
 from hvgui.lab.validation.causes import with_severity
 from hvgui.lab.validation.definitions import APPLIES_BY, ValidatedCluster, ValidationTest, failure_finding
+from hvgui.lab.validation.required_facts import ANYTHING, BASES, FROM_ASSUMPTION
 from hvgui.lab.validation.shared_findings import with_findings_of_health
 from hvgui.lab.validation.unknowns import UnknownFact
 from hvgui.lab.workers.pacing import wall_time

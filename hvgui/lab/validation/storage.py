@@ -16,10 +16,10 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Lun, San, Volume, VolumeState
 from hvgui.cluster.results.validation import Listing, ValidationFinding
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.network.connectivity import are_joined
 from hvgui.cluster.rules.quorum import (
@@ -38,7 +38,6 @@ from hvgui.cluster.rules.storage.storage_access import (
 )
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_rate, format_seconds
-from hvgui.lab.validation.bases import SYSTEM_DRIVES
 from hvgui.lab.validation.definitions import (
     NOT_KNOWN,
     Check,
@@ -55,6 +54,7 @@ from hvgui.lab.validation.definitions import (
     validation_test,
     warning_finding,
 )
+from hvgui.lab.validation.required_facts import SYSTEM_DRIVES
 from hvgui.lab.validation.shared_findings import from_finding, from_statement
 from hvgui.requests.findings.volumes import full_volume
 from hvgui.requests.findings.witness import failed_witness, witness_in_dfs, witness_inside, witness_on_any_node

@@ -23,7 +23,7 @@ from hvgui.cluster.rules.storage.pool_health import (
     why_unhealthy,
 )
 from hvgui.cluster.rules.storage.storage_access import storage_networks
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.lab.validation.definitions import (
     ValidatedCluster,

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, release_of, version_of
 from hvgui.cluster.values.units import format_bytes
-from hvgui.lab.validation import bases
+from hvgui.lab.validation import required_facts
 from hvgui.lab.validation.definitions import (
     Check,
     ValidatedCluster,
@@ -32,7 +32,7 @@ _FIRST_LEVEL_WITH_WORKGROUPS = 9
 
 def _sameness_check(
     code: str,
-    facts: bases.Bases,
+    facts: required_facts.Bases,
     value: Callable[[ValidatedCluster, Node], str],
     text: str,
     remedy: str,
@@ -101,7 +101,7 @@ def _check_versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         return
     check_releases = _sameness_check(
         "uneven-releases",
-        bases.RELEASES,
+        required_facts.RELEASES,
         ValidatedCluster.system_of,
         "The nodes run different releases of Windows.",
         "Install the same release on all nodes.",
@@ -122,7 +122,7 @@ def _check_domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     nodes = [
         node
         for node in subject.nodes
-        if subject.knows(bases.DOMAIN, node) or Misconfiguration.DOMAIN.value in node.set_up_wrongly
+        if subject.knows(required_facts.DOMAIN, node) or Misconfiguration.DOMAIN.value in node.set_up_wrongly
     ]
     if (
         level >= _FIRST_LEVEL_WITH_WORKGROUPS
@@ -237,7 +237,7 @@ def _check_virtualization(subject: ValidatedCluster) -> Iterator[ValidationFindi
 
 def _check_processor_features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for features that a node lacks but others of its vendor have. A VM booted on those can't move to it."""
-    nodes = subject.comparable(bases.PROCESSORS)
+    nodes = subject.comparable(required_facts.PROCESSORS)
     for vendor in dict.fromkeys(node.processor.vendor for node in nodes):
         vendor_nodes = [node for node in nodes if node.processor.vendor == vendor]
         offered = dict.fromkeys(feature for node in vendor_nodes for feature in node.processor.features)
@@ -278,7 +278,7 @@ def _check_processor_features(subject: ValidatedCluster) -> Iterator[ValidationF
 def _check_hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     check_memory = _sameness_check(
         "uneven-memory",
-        bases.MEMORY,
+        required_facts.MEMORY,
         lambda _, node: format_bytes(node.memory_bytes),
         "The nodes have different amounts of memory.",
         _UNEVEN_HARDWARE_ADVICE,
@@ -287,7 +287,7 @@ def _check_hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     )
     check_processors = _sameness_check(
         "uneven-processors",
-        bases.PROCESSORS,
+        required_facts.PROCESSORS,
         lambda _, node: f"{node.processor.sockets} × {node.processor.model} ({node.processor.logical} logical)",
         "The nodes have different processors.",
         _UNEVEN_HARDWARE_ADVICE,
@@ -342,7 +342,7 @@ TESTS = (
         "Checks that all nodes use the full installation, or all use Server Core.",
         _sameness_check(
             "uneven-options",
-            bases.OPTIONS,
+            required_facts.OPTIONS,
             lambda _, node: node.installation.option.value,
             "The nodes have different installation options.",
             "Use the same installation option on all nodes.",
@@ -362,7 +362,7 @@ TESTS = (
         "Checks that all nodes have the same processor architecture.",
         _sameness_check(
             "uneven-architectures",
-            bases.ARCHITECTURES,
+            required_facts.ARCHITECTURES,
             lambda _, node: node.installation.architecture,
             "The nodes have different processor architectures.",
             "Use x64 servers for all nodes.",
@@ -382,7 +382,7 @@ TESTS = (
         "Checks that all nodes have the same service pack.",
         _sameness_check(
             "uneven-service-packs",
-            bases.RELEASES,
+            required_facts.RELEASES,
             lambda _, node: node.installation.service_pack,
             "The nodes have different service packs.",
             "Install the same service pack on all nodes.",
@@ -396,7 +396,7 @@ TESTS = (
         "Checks that all nodes have the same software updates.",
         _sameness_check(
             "uneven-updates",
-            bases.UPDATES,
+            required_facts.UPDATES,
             lambda _, node: ", ".join(sorted(node.installation.updates)),
             "The nodes have different software updates.",
             "Install the same updates on all nodes.",
@@ -412,7 +412,7 @@ TESTS = (
         "Checks that all nodes have the same system drive letter, and free space there.",
         _sameness_check(
             "uneven-system-drives",
-            bases.SYSTEM_DRIVES,
+            required_facts.SYSTEM_DRIVES,
             lambda _, node: node.system_drive.upper(),
             "The nodes have different system drive letters.",
             "Use the same system drive letter on all nodes.",
@@ -428,7 +428,7 @@ TESTS = (
         "and AMD.",
         _sameness_check(
             "uneven-vendors",
-            bases.PROCESSORS,
+            required_facts.PROCESSORS,
             lambda _, node: node.processor.vendor,
             "The nodes have processors of different manufacturers.",
             "Use processors from the same vendor in all nodes.",

@@ -1,4 +1,4 @@
-"""Functions that create the bases in `bases.py`, and `UnknownFact`, which says what an imported cluster lacks."""
+"""Builders for the entries of `required_facts.py`, and `UnknownFact`, which says what an imported cluster lacks."""
 
 from __future__ import annotations
 

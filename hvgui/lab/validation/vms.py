@@ -12,7 +12,7 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
     VerdictValue,
 )
-from hvgui.cluster.rules.knowledge.details import may_lack_components
+from hvgui.cluster.rules.knowledge.record_fact_sources import may_lack_components
 from hvgui.cluster.rules.network.switches import every_switch
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.lab.failures.crashes import try_harmful_crashes
@@ -30,7 +30,7 @@ from hvgui.lab.validation.shared_findings import from_finding
 from hvgui.requests.checks.host_needs import binding_files
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.n_minus_1 import LossResult
-from hvgui.requests.findings.tied_vms import (
+from hvgui.requests.findings.unmovable_vms import (
     clustered_vms_on,
     has_one_owner,
     local_disk,

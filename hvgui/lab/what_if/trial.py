@@ -28,7 +28,7 @@ from hvgui.engine.balancing.score import present_loads
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, Silent, World
-from hvgui.lab.failures.rest import MAX_SECONDS
+from hvgui.lab.failures.steady_state import MAX_SECONDS
 from hvgui.lab.failures.trial import try_failure, undisturbed_copy
 from hvgui.lab.forecasts.drains import operation_result
 from hvgui.lab.forecasts.finding_remarks import caveats_of, restart_warnings

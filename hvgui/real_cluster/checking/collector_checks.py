@@ -9,7 +9,7 @@ from typing import NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.rules.knowledge.barriers import ReadTarget
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.findings import Findings

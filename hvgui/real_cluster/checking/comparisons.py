@@ -19,7 +19,7 @@ from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.checking.collector_checks import CollectedNode, collected_nodes
 from hvgui.real_cluster.checking.report import ConnectionCheck
 from hvgui.real_cluster.powershell.known_names import KnownNames, disk_family, folder_of
-from hvgui.real_cluster.powershell.lines import Rows
+from hvgui.real_cluster.powershell.protocol import Rows
 
 _REMEDY = "Check again while nothing changes. If they still differ, report the problem with the anonymized result."
 _LASTING_STATES = (VmState.RUNNING, VmState.OFF, VmState.SAVED, VmState.PAUSED)

@@ -12,7 +12,7 @@ from hvgui.real_cluster.checking.collector_checks import collector_checks, inven
 from hvgui.real_cluster.checking.comparisons import reading_comparisons
 from hvgui.real_cluster.checking.query_checks import query_check
 from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
-from hvgui.real_cluster.powershell.lines import Answer, QueryFailure
+from hvgui.real_cluster.powershell.protocol import Answer, QueryFailure
 from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
 from hvgui.real_cluster.practice.definition import PRACTICE_NAME, PRACTICE_SEED, practice_record
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster

@@ -13,8 +13,8 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.cluster.rules.knowledge.barriers import ReadTarget, cure_of
-from hvgui.exchange.inventory.access import target_named
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget, cure_of
+from hvgui.exchange.inventory.access_errors import target_named
 from hvgui.exchange.inventory.collector import (
     CollectorOptions,
     CollectorStep,
@@ -39,7 +39,7 @@ from hvgui.real_cluster.checking.query_checks import query_checks
 from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport, OnProgress
 from hvgui.real_cluster.checking.single_round import SingleRound, StartScript
 from hvgui.real_cluster.powershell.known_names import collected_sections, known_names
-from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.powershell.script_process import ScriptProcess
 from hvgui.real_cluster.powershell.watch_queries import CLUSTER_PARTS, WATCH_QUERIES
 

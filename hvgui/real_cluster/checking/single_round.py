@@ -5,14 +5,14 @@ from __future__ import annotations
 import queue
 from collections.abc import Callable, Iterable, Mapping
 
-from hvgui.cluster.rules.knowledge.barriers import ReadTarget
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget
 from hvgui.exchange.inventory.collector import console_text, script_error
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.checking.report import OnProgress
 from hvgui.real_cluster.powershell.assembler import Assembler
 from hvgui.real_cluster.powershell.known_names import KnownNames
-from hvgui.real_cluster.powershell.lines import Answer, BadLine, Part, QueryFailure, decoded
 from hvgui.real_cluster.powershell.node_addresses import NodeAddresses
+from hvgui.real_cluster.powershell.protocol import Answer, BadLine, Part, QueryFailure, decoded
 from hvgui.real_cluster.powershell.script_process import OnOutput, RunningScript
 from hvgui.real_cluster.powershell.script_questions import ScriptQuestions
 from hvgui.real_cluster.powershell.source import HANG_MS

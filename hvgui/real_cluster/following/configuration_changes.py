@@ -13,7 +13,7 @@ from hvgui.cluster.records.past_readings import ClusterFacts
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.inventory.comparing.changes import InventoryChange, changes_in_facts
-from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.events import Change, SeenChange
 
 _FACTS_OF_LIGHT_READINGS = ("node", "vm state", "node state", "volume state", "used")
 

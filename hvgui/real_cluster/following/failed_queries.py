@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.events import Change, SeenChange
 from hvgui.exchange.recording.live_readings import LightReading
-from hvgui.real_cluster.following.completing import is_up
+from hvgui.real_cluster.following.last_known_values import is_up
 
 
 class FailedQueryWatch:

@@ -17,7 +17,7 @@ from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.values.calendar import WEEK_NS
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import SeenChange
+from hvgui.exchange.recording.events import SeenChange
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_changes import StateChanges, StateComparer
 from hvgui.exchange.recording.step_records import StepRecord

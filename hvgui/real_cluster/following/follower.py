@@ -22,12 +22,12 @@ from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
 from hvgui.cluster.values.ids import TaskId
 from hvgui.exchange.inventory.extent import ReadingExtent
-from hvgui.exchange.recording.happenings import (
+from hvgui.exchange.recording.events import (
     MEMBERSHIP_CHANGES,
     Change,
     DrainOutcome,
-    Happening,
     JobOutcome,
+    RecordedEvent,
     SeenChange,
 )
 from hvgui.exchange.recording.live_readings import LightReading
@@ -39,7 +39,7 @@ from hvgui.real_cluster.following.configuration_changes import ConfigurationWatc
 from hvgui.real_cluster.following.drained_vms import DrainedVms
 from hvgui.real_cluster.following.failed_queries import FailedQueryWatch
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob, JobWatch
-from hvgui.real_cluster.following.known import KnownCluster, merged
+from hvgui.real_cluster.following.known_cluster import KnownCluster, merged
 from hvgui.real_cluster.following.narration import Narrator
 from hvgui.real_cluster.following.read_times import ReadTimes
 from hvgui.real_cluster.following.seen_changes import ChangeWatch
@@ -81,7 +81,7 @@ class Update(msgspec.Struct, frozen=True, eq=False):
     """The light reading, with the last known states of whatever didn't answer."""
     record: ClusterRecord
     """The configuration with the states of the reading and the tasks in progress."""
-    happenings: tuple[Happening, ...] = ()
+    happenings: tuple[RecordedEvent, ...] = ()
     """The observed changes, and the outcomes of jobs and drains. These are recorded."""
     events: tuple[Event, ...] = ()
     ended: tuple[EndedTask, ...] = ()
@@ -165,15 +165,15 @@ class Follower:
         self._pending_changes += self._configuration_watch.changes(imported, time_ms)
         self._read_times.note(extent, time_ms)
 
-    def add_recorded(self, happenings: Sequence[Happening]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
-        """Add the recorded happenings from before the first light reading. Returns their events and ended tasks."""
-        with_ids: list[tuple[TaskId | None, Happening]] = []
+    def add_recorded(self, happenings: Sequence[RecordedEvent]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
+        """Add the recorded events from before the first light reading. Returns the window's events and ended tasks."""
+        with_ids: list[tuple[TaskId | None, RecordedEvent]] = []
         for happening in happenings:
             task = None if isinstance(happening, SeenChange) else self.next_task_id()
             with_ids.append((task, happening))
         return self._log_happenings(with_ids)
 
-    def on_light_reading(self, raw: LightReading, later: Sequence[Happening] = ()) -> Update:
+    def on_light_reading(self, raw: LightReading, later: Sequence[RecordedEvent] = ()) -> Update:
         """Advance to a light reading, and return the cluster and what has happened.
 
         For a reading from the past, `later` has the recorded outcomes of the work that was in progress then.
@@ -238,9 +238,9 @@ class Follower:
         return MeasuredWork((*self._ended_jobs, *jobs), (*self._ended_drains, *drains))
 
     def _log_happenings(
-        self, happenings: Sequence[tuple[TaskId | None, Happening]]
+        self, happenings: Sequence[tuple[TaskId | None, RecordedEvent]]
     ) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
-        """Remember ended work and changes of membership. Returns an event for each happening, and the ended tasks."""
+        """Remember ended work and changes of membership. Returns the events for the window, and the ended tasks."""
         ended = []
         for task, happening in happenings:
             if isinstance(happening, SeenChange):
@@ -290,10 +290,10 @@ class Follower:
         self._known_gaps = set(gaps)
         return not gaps <= earlier_gaps
 
-    def _outdates_configuration(self, happening: Happening) -> bool:
+    def _outdates_configuration(self, happening: RecordedEvent) -> bool:
         return _changes_configuration(happening) or self._may_change_automatic_checkpoint(happening)
 
-    def _may_change_automatic_checkpoint(self, happening: Happening) -> bool:
+    def _may_change_automatic_checkpoint(self, happening: RecordedEvent) -> bool:
         """A start takes such a checkpoint and a stop merges it, often between two light readings."""
         if isinstance(happening, SeenChange):
             is_start_or_stop = happening.change in (Change.VM_STARTED, Change.VM_STOPPED)
@@ -308,7 +308,7 @@ class Follower:
         return any(may_have_automatic_checkpoint(profile, vm) for vm in vms)
 
 
-def _changes_configuration(happening: Happening) -> bool:
+def _changes_configuration(happening: RecordedEvent) -> bool:
     if isinstance(happening, SeenChange):
         return happening.change in _CHANGES_NEEDING_FULL_READING
     is_job = isinstance(happening, JobOutcome) and happening.kind not in _JOBS_KEEPING_SETTINGS

@@ -25,7 +25,7 @@ from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.state.world import Recorder, World
-from hvgui.exchange.recording.happenings import CopiedPass, FixedForecast
+from hvgui.exchange.recording.events import CopiedPass, FixedForecast
 from hvgui.exchange.recording.live_readings import JobReading, LightReading
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
 from hvgui.lab.forecasts.forecast import MAX_SECONDS_FOLLOWED, forecast

@@ -13,10 +13,10 @@ from msgspec.structs import replace
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.values.ids import TaskId
-from hvgui.exchange.recording.happenings import DrainOutcome, FixedForecast, Happening, JobOutcome, JobPoint
+from hvgui.exchange.recording.events import DrainOutcome, FixedForecast, JobOutcome, JobPoint, RecordedEvent
 from hvgui.exchange.recording.live_readings import CopyCounters, JobReading, LightReading, NodeReading
-from hvgui.real_cluster.following.completing import is_up
-from hvgui.real_cluster.following.copy_course import measured_passes
+from hvgui.real_cluster.following.last_known_values import is_up
+from hvgui.real_cluster.following.migration_progress import measured_passes
 
 LOG_WAIT_MS = 12_000
 """How long a successful live migration waits for the event log to report its blackout."""
@@ -146,7 +146,7 @@ class JobWatch:
         )
         return [*(job.so_far() for job in self.jobs.values()), *drains]
 
-    def restore_recorded(self, later: Iterable[Happening], time_ms: int) -> None:
+    def restore_recorded(self, later: Iterable[RecordedEvent], time_ms: int) -> None:
         """At a past moment, give the running work its forecast and its earlier measurements from its later outcome."""
         jobs = {job.last.vm: job for job in self.jobs.values() if job.last.kind.is_migration}
         for outcome in later:

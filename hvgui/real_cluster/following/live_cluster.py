@@ -19,13 +19,13 @@ from hvgui.exchange.recording.step_records import StepRecord
 from hvgui.lab.importing.recorded import import_full_reading
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Opening, Pace
-from hvgui.real_cluster.following.completing import without_answers
-from hvgui.real_cluster.following.contact import LOST_AFTER_MS, Contact
+from hvgui.real_cluster.following.connection_timeout import LOST_AFTER_MS, ConnectionTimeout
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.forecasts import FixedForecasts
-from hvgui.real_cluster.following.known import merged
-from hvgui.real_cluster.following.learning import LiveCalibration
+from hvgui.real_cluster.following.known_cluster import merged
+from hvgui.real_cluster.following.last_known_values import without_answers
+from hvgui.real_cluster.following.live_calibration import LiveCalibration
 from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
 from hvgui.real_cluster.following.past_reader import PastReader
@@ -84,7 +84,7 @@ class LiveCluster(Present):
         self.follower = Follower(self.window_clock, self._ids, forecaster)
         self.follower.source_reads_new_vms = isinstance(source, VmSource)
         self.calibration = LiveCalibration(self.follower, thread.calculate)
-        self._contact = Contact()
+        self._contact = ConnectionTimeout()
         self._events: deque[Event] = deque(maxlen=KEPT_EVENTS)
         self._ended_tasks: deque[EndedTask] = deque(maxlen=KEPT_EVENTS)
 

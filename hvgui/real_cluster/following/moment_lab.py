@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
-from hvgui.exchange.inventory.accounting.causes import with_causes
+from hvgui.exchange.inventory.gaps_and_faults.stopped_vm_causes import with_causes
 from hvgui.lab.health.check import with_health
 from hvgui.lab.importing.ongoing_failure import NodeFate, with_ongoing_failure, with_running_timers, without_silence_of
 from hvgui.lab.incidents.imported_logs import with_logged_faults

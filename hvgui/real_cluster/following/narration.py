@@ -1,4 +1,4 @@
-"""Turns jobs and happenings into the tasks, progress and events that the window shows for a lab too."""
+"""Turns jobs and recorded events into the tasks, progress and events that the window shows for a lab too."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Operation, 
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_percent, format_seconds, nanoseconds, one_line
-from hvgui.exchange.recording.happenings import (
+from hvgui.exchange.recording.events import (
     Change,
     DrainOutcome,
     FixedForecast,
-    Happening,
     JobOutcome,
+    RecordedEvent,
     SeenChange,
 )
 from hvgui.lab.messages.measured_work import MeasuredJob
 from hvgui.real_cluster.following.clock import WindowClock
-from hvgui.real_cluster.following.copy_course import expected_seconds, memory_left
 from hvgui.real_cluster.following.jobs import FollowedDrain, FollowedJob
+from hvgui.real_cluster.following.migration_progress import expected_seconds, memory_left
 from hvgui.real_cluster.following.stable_ids import StableIds
 
 _INFO, _WARNING, _ERROR = Level
@@ -94,8 +94,8 @@ class Narrator:
         self._ids = ids
         self._serial = 0
 
-    def event(self, happening: Happening, task: TaskId | None = None) -> Event:
-        """Return the event for a happening."""
+    def event(self, happening: RecordedEvent, task: TaskId | None = None) -> Event:
+        """Return the window's event for a recorded one."""
         self._serial += 1
         time_ns = self._clock.in_ns(happening.time_ms)
         details = _OBSERVED

@@ -12,7 +12,7 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.events import RecordedEvent
 from hvgui.exchange.recording.live_readings import FullReading
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.importing.recorded import import_full_reading, with_earlier_nodes
@@ -21,7 +21,7 @@ from hvgui.lab.messages.frames import Opening, RecordedSpan
 from hvgui.lab.messages.measured_work import MeasuredWork
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.follower import Follower
-from hvgui.real_cluster.following.known import KnownCluster
+from hvgui.real_cluster.following.known_cluster import KnownCluster
 from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.narration import Narrator
 from hvgui.real_cluster.following.stable_ids import StableIds
@@ -77,11 +77,11 @@ class RecordedPast:
         except (RecordingError, InventoryError):
             return KnownCluster(), ClusterRecord()
 
-    def latest_happenings(self) -> Sequence[Happening]:
-        """Return the newest happenings in the recording."""
+    def latest_happenings(self) -> Sequence[RecordedEvent]:
+        """Return the newest events in the recording."""
         return self.recording.happenings(0, self.recording.last_ms, newest=KEPT_EVENTS)
 
-    def moment(self, time_ns: int, running: Sequence[Happening] = ()) -> Moment:
+    def moment(self, time_ns: int, running: Sequence[RecordedEvent] = ()) -> Moment:
         """Return the cluster at the last reading before a moment, or at the first one.
 
         `running`: the work that is in progress now, whose forecasts the recording doesn't have yet.

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import ReportedFault
 from hvgui.exchange.recording.clock_history import ClockHistory
-from hvgui.exchange.recording.happenings import Happening
+from hvgui.exchange.recording.events import RecordedEvent
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.lab.incidents.log_faults.faults import with_faults
@@ -48,7 +48,7 @@ class Present(ABC):
     """What a live cluster and an opened recording share. It belongs to the session's thread."""
 
     pace = Pace()
-    running_work: Sequence[Happening] = ()
+    running_work: Sequence[RecordedEvent] = ()
     """The work in progress at the last reading. It's one value, so that other threads can read it."""
 
     def __init__(self, origin: ReadingOrigin, recorded: RecordedSoFar, board: StatusBoard, past: PastReader) -> None:

@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.events import Change, SeenChange
 from hvgui.exchange.recording.live_readings import LightReading, NodeReading, VmReading
 from hvgui.exchange.recording.state_changes import LONGEST_PAUSE_MS, has_left_in_time
-from hvgui.real_cluster.following.completing import is_up
+from hvgui.real_cluster.following.last_known_values import is_up
 
 _VOLUME_CHANGES = {
     VolumeState.DIRECT: Change.VOLUME_DIRECT,

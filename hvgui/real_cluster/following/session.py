@@ -26,7 +26,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.joined_logs import excerpts_until
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.state.world import World
-from hvgui.exchange.inventory.access import is_surely_this_computer
+from hvgui.exchange.inventory.access_errors import is_surely_this_computer
 from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.source import ClockSet, ReadingSource, SourceMessage
 from hvgui.lab.forecasts.forecast_pool import Work

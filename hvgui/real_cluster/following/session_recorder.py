@@ -6,9 +6,9 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.file_choice import own_file
 from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.live_readings import FullReading, LogReading
-from hvgui.exchange.recording.own_file import own_file
 from hvgui.exchange.recording.recorder import Recorded, RecordingWriter
 from hvgui.exchange.recording.source import ReadingOrigin
 
@@ -74,7 +74,7 @@ class SessionRecorder:
         return False
 
     def add(self, recorded: Recorded) -> None:
-        """Record a reading, a happening or a step."""
+        """Record a reading, an event or a step."""
         if self._writer is not None:
             self._writer.add(recorded)
 

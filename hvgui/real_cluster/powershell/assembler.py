@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.knowledge.barriers import ReadTarget
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
@@ -22,17 +22,17 @@ from hvgui.exchange.recording.live_readings import (
     LightReading,
     LoggedMigration,
     MeasuredLoads,
+    NoAnswerCause,
     NodeReading,
-    Silence,
     UnansweredQuery,
     VmReading,
     VolumeReading,
 )
 from hvgui.real_cluster.powershell.guest_watch import GuestWatch
 from hvgui.real_cluster.powershell.known_names import KnownNames, usual_role_names
-from hvgui.real_cluster.powershell.lines import NodeRow, Part, RoleRow, Rows, SummaryRow
 from hvgui.real_cluster.powershell.node_counters import NodeCounters
 from hvgui.real_cluster.powershell.node_jobs import NodeJobs
+from hvgui.real_cluster.powershell.protocol import NodeRow, Part, RoleRow, Rows, SummaryRow
 from hvgui.real_cluster.powershell.query_failures import unanswered_queries
 from hvgui.real_cluster.powershell.script_questions import ROUND_MS, ScriptQuestions, TimedAnswer
 from hvgui.real_cluster.powershell.wmi_states import (
@@ -160,7 +160,7 @@ class Assembler:
         jobs = tuple(job for node in answering for job in self._job_readings(node, node_spellings))
         vms, summaries = self._vms(nodes, self._roles(cluster), _migrating(jobs, now_ms))
         # An account that Hyper-V refuses may still read the counters.
-        reached = [node.name for node in nodes if node.silence is not Silence.NO_ANSWER]
+        reached = [node.name for node in nodes if node.silence is not NoAnswerCause.NO_ANSWER]
         measured = self._recent_counters(reached, Part.LOADS, now_ms)
         traffic = self._recent_counters(reached, Part.TRAFFIC, now_ms)
         logged = tuple(self._logged)
@@ -231,13 +231,13 @@ class Assembler:
         down = {name for name, row in rows.items() if node_reading(row, None).state is NodeState.DOWN}
         return tuple(node_reading(row, self._silence(name, now_ms, name in down)) for name, row in rows.items())
 
-    def _silence(self, node: str, now_ms: int, is_down: bool = False) -> Silence | None:
+    def _silence(self, node: str, now_ms: int, is_down: bool = False) -> NoAnswerCause | None:
         is_waiting = self._questions.open_since_ms(node, Part.STATES) is not None
         if self._questions.recent(node, Part.STATES, now_ms) is not None and not (is_down and is_waiting):
             return None
         if self._questions.is_refused(node, Part.STATES):
-            return Silence.DENIED
-        return Silence.NO_ANSWER
+            return NoAnswerCause.DENIED
+        return NoAnswerCause.NO_ANSWER
 
     def _roles(self, cluster: Rows | None) -> dict[str, RoleRow]:
         """Return the roles by the IDs of their VMs."""

@@ -7,12 +7,12 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.cluster.rules.knowledge.barriers import ReadTarget, cure_of
-from hvgui.exchange.inventory.access import account_sentence, barrier_sentences, target_named
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget, cure_of
+from hvgui.exchange.inventory.access_errors import account_sentence, barrier_sentences, target_named
 from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.source import AccessRefusal, ConnectionTrouble, TroubleKind
-from hvgui.real_cluster.powershell.lines import BadLine, QueryFailure
+from hvgui.real_cluster.powershell.protocol import BadLine, QueryFailure
 from hvgui.real_cluster.powershell.query_failures import (
     FailureCause,
     cause_of,

@@ -16,7 +16,7 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.incident_logs import excerpt_in
 from hvgui.exchange.recording.live_readings import LightReading
-from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 
 AFTER_CHANGE_MS = 120_000

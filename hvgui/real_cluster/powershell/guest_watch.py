@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.guest_report import GuestHeartbeat, guest_addresses
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.live_readings import VmReading
-from hvgui.real_cluster.powershell.lines import SummaryRow
+from hvgui.real_cluster.powershell.protocol import SummaryRow
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 
 _HEARTBEATS = {2: GuestHeartbeat.OK, 6: GuestHeartbeat.ERROR, 12: GuestHeartbeat.NO_CONTACT, 13: GuestHeartbeat.LOST}

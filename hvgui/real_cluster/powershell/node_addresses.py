@@ -10,7 +10,7 @@ from collections.abc import Callable
 
 from msgspec.structs import replace
 
-from hvgui.real_cluster.powershell.lines import Answer, Rows, ScriptQuestion
+from hvgui.real_cluster.powershell.protocol import Answer, Rows, ScriptQuestion
 from hvgui.real_cluster.powershell.query_failures import cause_of
 from hvgui.real_cluster.powershell.standalone_host import StandaloneHost
 

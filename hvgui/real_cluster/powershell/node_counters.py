@@ -10,7 +10,7 @@ from typing import TypeVar
 from hvgui.cluster.values.units import MIB
 from hvgui.exchange.recording.live_readings import DiskLoad
 from hvgui.real_cluster.powershell.known_names import disk_family, instance_key
-from hvgui.real_cluster.powershell.lines import AdapterRow, BalancerRow, DiskCountersRow, ProcessorRow, Rows
+from hvgui.real_cluster.powershell.protocol import AdapterRow, BalancerRow, DiskCountersRow, ProcessorRow, Rows
 
 _LONGEST_SECONDS = 180
 """An average over more time doesn't describe the present."""

@@ -11,7 +11,7 @@ from hvgui.exchange.inventory.format.powershell_json import as_number, clean_tex
 from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.exchange.recording.live_readings import CopyCounters, JobReading, LoggedMigration
 from hvgui.real_cluster.powershell.known_names import instance_key
-from hvgui.real_cluster.powershell.lines import BlackoutRow, CopyRow, JobRow
+from hvgui.real_cluster.powershell.protocol import BlackoutRow, CopyRow, JobRow
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 
 JOB_KINDS = {

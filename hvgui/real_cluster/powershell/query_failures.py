@@ -6,11 +6,11 @@ import enum
 from collections.abc import Iterator
 
 from hvgui.cluster.records.gaps import AccessBarrier
-from hvgui.cluster.rules.knowledge.barriers import ReadTarget, cure_of
-from hvgui.exchange.inventory.access import target_named
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget, cure_of
+from hvgui.exchange.inventory.access_errors import target_named
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.recording.live_readings import UnansweredQuery
-from hvgui.real_cluster.powershell.lines import Part, QueryFailure
+from hvgui.real_cluster.powershell.protocol import Part, QueryFailure
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 from hvgui.real_cluster.powershell.watch_queries import COUNTERS, EVENT_LOGS, WatchQuery, queries_of
 

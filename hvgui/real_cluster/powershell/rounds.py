@@ -10,8 +10,8 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.powershell.assembler import Assembler
 from hvgui.real_cluster.powershell.event_watch import EventWatch
-from hvgui.real_cluster.powershell.lines import Answer, Part, QueryFailure, ScriptQuestion
 from hvgui.real_cluster.powershell.node_addresses import NodeAddresses
+from hvgui.real_cluster.powershell.protocol import Answer, Part, QueryFailure, ScriptQuestion
 from hvgui.real_cluster.powershell.script_questions import FAST_ROUND_MS, ROUND_MS, ScriptQuestions, TimedAnswer
 
 _WAIT_SHARE = 0.8

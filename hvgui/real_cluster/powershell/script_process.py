@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import IO, Protocol, cast
 
 from hvgui.exchange.inventory.collector import end_process, start_process
-from hvgui.real_cluster.powershell.lines import ScriptQuestion, lines_of
+from hvgui.real_cluster.powershell.protocol import ScriptQuestion, lines_of
 from hvgui.shipped import shipped_file
 
 SCRIPT_NAME = "Watch-HvguiCluster.ps1"

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 import msgspec
 
-from hvgui.real_cluster.powershell.lines import Answer, Part, QueryFailure, Rows, ScriptQuestion
+from hvgui.real_cluster.powershell.protocol import Answer, Part, QueryFailure, Rows, ScriptQuestion
 
 ROUND_MS = 5_000
 FAST_ROUND_MS = 1_000

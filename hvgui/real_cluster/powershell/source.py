@@ -15,7 +15,7 @@ from functools import partial
 from msgspec.structs import replace
 
 from hvgui.cluster.records.windows_events import LogExcerpt
-from hvgui.cluster.rules.knowledge.barriers import ReadTarget
+from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget
 from hvgui.exchange.inventory.collector import (
     ScriptError,
     checked_name,
@@ -37,8 +37,8 @@ from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_m
 from hvgui.real_cluster.powershell import connection_troubles as troubles
 from hvgui.real_cluster.powershell.configuration_reader import ConfigurationReader, SourceServices
 from hvgui.real_cluster.powershell.full_reading_plan import Collector, collected_inventory
-from hvgui.real_cluster.powershell.lines import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
-from hvgui.real_cluster.powershell.outline import name_of_cluster, outline_of, outline_of_host
+from hvgui.real_cluster.powershell.minimal_inventory import name_of_cluster, outline_of, outline_of_host
+from hvgui.real_cluster.powershell.protocol import Answer, BadLine, Part, QueryFailure, ScriptQuestion, decoded
 from hvgui.real_cluster.powershell.query_failures import FailureCause, cause_of
 from hvgui.real_cluster.powershell.rounds import Rounds
 from hvgui.real_cluster.powershell.script_process import OnOutput, RunningScript, ScriptProcess

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.protocol import Part
 
 COUNTERS = "Win32_PerfRawData_"
 EVENT_LOGS = "event logs"

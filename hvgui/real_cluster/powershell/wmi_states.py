@@ -12,9 +12,9 @@ from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import MIB
-from hvgui.exchange.recording.live_readings import NodeReading, Silence, VolumeReading
+from hvgui.exchange.recording.live_readings import NoAnswerCause, NodeReading, VolumeReading
 from hvgui.real_cluster.powershell.known_names import KnownNames, folder_of
-from hvgui.real_cluster.powershell.lines import NodeRow, RoleRow, Rows, SummaryRow, VolumeRow
+from hvgui.real_cluster.powershell.protocol import NodeRow, RoleRow, Rows, SummaryRow, VolumeRow
 
 ROLE_ONLINE, ROLE_OFFLINE, ROLE_FAILED, ROLE_PARTLY_ONLINE, ROLE_PENDING = range(5)
 ROLE_IS_QUEUED, _ROLE_IS_UNMONITORED = 4, 256
@@ -67,7 +67,7 @@ class VmEvidence(NamedTuple):
     """The state of the VM's role in the answer before."""
 
 
-def node_reading(row: NodeRow, silence: Silence | None) -> NodeReading:
+def node_reading(row: NodeRow, silence: NoAnswerCause | None) -> NodeReading:
     """Return a node as the cluster describes it."""
     is_quarantined = bool(row.status_information & _QUARANTINED)
     is_isolated = bool(row.status_information & _ISOLATED) and not is_quarantined

@@ -15,7 +15,7 @@ from hvgui.exchange.recording.source import ConnectionTrouble, ReadingOrigin, So
 from hvgui.exchange.recording.steady_clock import SteadyClock, computer_offset_minutes, jump_of
 from hvgui.lab.messages.errors import fail_future, resolve_future
 from hvgui.real_cluster.practice.definition import PRACTICE_NAME, PRACTICE_SEED, practice_record
-from hvgui.real_cluster.practice.episodes import PracticeProgram
+from hvgui.real_cluster.practice.scripted_activity import PracticeProgram
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.core.request import Request
 

@@ -32,8 +32,8 @@ from hvgui.exchange.recording.live_readings import (
     LoadColumn,
     LogReading,
     MeasuredLoads,
+    NoAnswerCause,
     NodeReading,
-    Silence,
     VmReading,
     VolumeReading,
 )
@@ -327,7 +327,7 @@ def _measured_or_nan(column: Column, rows: NDArray[np.int64], is_measured: NDArr
 
 
 def _node_reading(node: Node, answers: bool, cluster_answers: bool) -> NodeReading:
-    silence = None if answers else Silence.NO_ANSWER
+    silence = None if answers else NoAnswerCause.NO_ANSWER
     if not cluster_answers:
         return NodeReading(node.name, silence=silence)
     return NodeReading(node.name, node.state, node.drain, node.quarantined_until_ns is not None, node.has_vote, silence)

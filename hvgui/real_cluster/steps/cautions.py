@@ -13,7 +13,7 @@ from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.names import plural
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.requests.core.request import Request
 
 
@@ -38,8 +38,8 @@ def other_migrations_warning(requests: Iterable[Request], cluster: Cluster) -> s
 
 
 def steps_in_the_way(
-    requests: Sequence[Request], cluster: Cluster, steps: Iterable[CarriedStep]
-) -> Iterator[CarriedStep]:
+    requests: Sequence[Request], cluster: Cluster, steps: Iterable[ExecutedStep]
+) -> Iterator[ExecutedStep]:
     """Yield the earlier steps on the objects of these requests that may still be running."""
     for earlier in steps:
         may_run = earlier.is_open or earlier.is_abandoned
@@ -47,7 +47,7 @@ def steps_in_the_way(
             yield earlier
 
 
-def _waits_for(request: Request, cluster: Cluster, earlier: CarriedStep) -> bool:
+def _waits_for(request: Request, cluster: Cluster, earlier: ExecutedStep) -> bool:
     kind = kind_for(request)
     # Only the goal's objects matter here, and they don't depend on the cluster afterward.
     goal = kind.goal(request, cluster, cluster)
@@ -57,7 +57,7 @@ def _waits_for(request: Request, cluster: Cluster, earlier: CarriedStep) -> bool
     return kind.waits_for(goal, vm.name, earlier.sent.goal)
 
 
-def earlier_step_warning(earlier: CarriedStep) -> str:
+def earlier_step_warning(earlier: ExecutedStep) -> str:
     """Return the sentence on a step that is in the way."""
     if earlier.is_open:
         return f"This can't be sent until an earlier step is settled: {earlier.sent.title}."

@@ -34,7 +34,6 @@ from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together
 from hvgui.real_cluster.steps.cautions import earlier_step_warning, steps_in_the_way
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for, kind_of
-from hvgui.real_cluster.steps.outdating import ForecastBasis, has_restarted, is_as_confirmed, is_no_worse
 from hvgui.real_cluster.steps.permission import NOT_ALLOWED, Permission
 from hvgui.real_cluster.steps.proposal import (
     StepProposal,
@@ -45,7 +44,8 @@ from hvgui.real_cluster.steps.proposal import (
 )
 from hvgui.real_cluster.steps.senders import StepSender, signed_in_user
 from hvgui.real_cluster.steps.sequence import MADE_READ_ONLY, StepSequence, sequence_place, unfinished_sequences
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.stale_forecasts import ForecastBasis, has_restarted, is_as_confirmed, is_no_worse
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS
 from hvgui.requests.core.request import Request
 
@@ -100,7 +100,7 @@ class ChangeGate:
         session.on_end = self._close
 
     @property
-    def steps(self) -> tuple[CarriedStep, ...]:
+    def steps(self) -> tuple[ExecutedStep, ...]:
         """Return all steps in the recording, the oldest first. It's a new tuple whenever one has changed."""
         return self._journal.steps
 
@@ -312,7 +312,7 @@ class ChangeGate:
         for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
             yield earlier_step_warning(earlier)
 
-    def _has_begun_present_pause(self, step: CarriedStep) -> bool:
+    def _has_begun_present_pause(self, step: ExecutedStep) -> bool:
         """Return whether this step caused its node's present pause. Somebody else may have drained it again since."""
         paused_ms = self._session.follower.drained_vms.paused_since_ms.get(step.sent.goal.node)
         if paused_ms is None or step.end is None or step.state is not RealStepState.DONE:

@@ -8,7 +8,7 @@ from itertools import takewhile
 
 from msgspec.structs import replace
 
-from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.events import Change, SeenChange
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import (
     RealStepState,
@@ -27,7 +27,7 @@ from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.evidence import GoalInReading
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.settling import OpenStep
-from hvgui.real_cluster.steps.step_list import CarriedStep, carried_steps
+from hvgui.real_cluster.steps.step_list import ExecutedStep, carried_steps
 from hvgui.real_cluster.steps.step_process import OnResult, ScriptResult
 from hvgui.real_cluster.steps.stopwatch import CLOCKS_DIFFER_MS, StepStopwatch
 
@@ -36,11 +36,11 @@ class StepJournal:
     """The sent steps and their results. It sends nothing. Only `steps` may be used outside the session's thread."""
 
     def __init__(self, session: FollowedSession, find_script: Callable[[str, OnResult], None]) -> None:
-        self.steps: tuple[CarriedStep, ...] = ()
+        self.steps: tuple[ExecutedStep, ...] = ()
         self.has_earlier_steps = False
         self._session = session
         self._find_script = find_script
-        self._by_id: dict[str, CarriedStep] = {}
+        self._by_id: dict[str, ExecutedStep] = {}
         self._open: dict[str, OpenStep] = {}
         self._results: queue.SimpleQueue[tuple[str, ScriptResult]] = queue.SimpleQueue()
         self._asked_for_settings: set[tuple[str, int]] = set()
@@ -61,7 +61,7 @@ class StepJournal:
         if step_id in self._open:
             self._end(self._open[step_id], StepCause.STOPPED_WAITING)
 
-    def step_with_id(self, step_id: str) -> CarriedStep:
+    def step_with_id(self, step_id: str) -> ExecutedStep:
         """Return a step that was sent."""
         return self._by_id[step_id]
 
@@ -77,7 +77,7 @@ class StepJournal:
     def _record(self, record: StepRecord) -> str:
         """Apply a record to its step and write it to the disk. Returns why the write has failed, or an empty text."""
         if isinstance(record, SentStep):
-            self._by_id[record.id] = CarriedStep(record)
+            self._by_id[record.id] = ExecutedStep(record)
         else:
             self._by_id[record.id] = self._by_id[record.id].after(record)
         self.steps = tuple(self._by_id.values())
@@ -206,7 +206,7 @@ class StepJournal:
                 self._find_script(known.sent.id, self.listener_for(known.sent.id))
         self.record_results()
 
-    def _reopen(self, known: CarriedStep) -> None:
+    def _reopen(self, known: ExecutedStep) -> None:
         step = OpenStep(known.sent, quiet_from_ms=self._session.live.recording_clock.now_ms())
         self._open[known.sent.id] = step
         step.has_lost_contact = known.end is not None and known.end.cause is StepCause.NO_ANSWER

@@ -19,7 +19,7 @@ from hvgui.engine import run
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.exchange.recording.step_records import StepGoal
-from hvgui.exchange.runbook.pasting import copied_steps
+from hvgui.exchange.runbook.clipboard_script import copied_steps
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.exchange.runbook.script import assignments, single_step_script
 from hvgui.exchange.runbook.standalone import standalone

@@ -17,7 +17,7 @@ from hvgui.real_cluster.steps.evidence import GoalInReading
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.proposal import StepProposal
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 
 MAX_PAUSE_MS = 900_000
 """If the next step can't be checked this soon after the one before, the user no longer expects it."""
@@ -87,7 +87,7 @@ class StepSequence:
             self._last_id = self._waiting.pop(0).id
             self._has_asked_for_settings = False
 
-    def _is_ready(self, last: CarriedStep, done_ms: int, update: Update) -> bool:
+    def _is_ready(self, last: ExecutedStep, done_ms: int, update: Update) -> bool:
         """Return whether the next step's VM is idle, and its settings were read after the last step was done."""
         goal = self._waiting[0].goal
         seen = GoalInReading(goal, update.reading, update.configuration)

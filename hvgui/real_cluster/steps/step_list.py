@@ -42,7 +42,7 @@ _SENTENCES = {
 _MAY_BE_HALF_DONE = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFECT)
 
 
-class CarriedStep(msgspec.Struct, frozen=True):
+class ExecutedStep(msgspec.Struct, frozen=True):
     """A step that was sent, with the latest answer of its script and the latest record of its end."""
 
     sent: SentStep
@@ -144,7 +144,7 @@ class CarriedStep(msgspec.Struct, frozen=True):
             return "It waits until the VM's settings show the result."
         return "It's in progress until the cluster shows the result."
 
-    def after(self, record: StepAnswer | StepEnd | SequenceBreak) -> CarriedStep:
+    def after(self, record: StepAnswer | StepEnd | SequenceBreak) -> ExecutedStep:
         """Return the step with a later record."""
         if isinstance(record, StepAnswer):
             return replace(self, answer=record)
@@ -171,24 +171,24 @@ def _answer_text(answer: StepAnswer | None) -> str:
     return f"PowerShell reported an error. {_as_one_line(answer.error)}".rstrip()
 
 
-def carried_steps(records: Iterable[StepRecord]) -> dict[str, CarriedStep]:
+def carried_steps(records: Iterable[StepRecord]) -> dict[str, ExecutedStep]:
     """Return the steps of a recording by ID, the oldest first."""
-    steps: dict[str, CarriedStep] = {}
+    steps: dict[str, ExecutedStep] = {}
     for record in records:
         if isinstance(record, SentStep):
-            steps[record.id] = CarriedStep(record)
+            steps[record.id] = ExecutedStep(record)
         elif record.id in steps:
             steps[record.id] = steps[record.id].after(record)
     return steps
 
 
-def unended_steps(steps: Sequence[CarriedStep]) -> list[CarriedStep]:
+def unended_steps(steps: Sequence[ExecutedStep]) -> list[ExecutedStep]:
     """Return the steps that are open, and those after which the next one of their sequence is yet to be sent."""
     followed_ids = {step.sent.place.previous_id for step in steps if step.sent.place is not None}
     return [step for step in steps if step.is_open or (step.expects_next and step.sent.id not in followed_ids)]
 
 
-def steps_of_recording(records: Iterable[StepRecord]) -> tuple[CarriedStep, ...]:
+def steps_of_recording(records: Iterable[StepRecord]) -> tuple[ExecutedStep, ...]:
     """Return the steps of a recording that is only shown. Nothing there tells how one without an end has ended."""
     return tuple(
         replace(step, end=step.end or StepEnd(step.sent.time_ms, step.sent.id, StepCause.HVGUI_ENDED))
@@ -196,7 +196,7 @@ def steps_of_recording(records: Iterable[StepRecord]) -> tuple[CarriedStep, ...]
     )
 
 
-def step_rows(cluster: str, steps: Iterable[CarriedStep], clock: WindowClock) -> Iterator[tuple[str, ...]]:
+def step_rows(cluster: str, steps: Iterable[ExecutedStep], clock: WindowClock) -> Iterator[tuple[str, ...]]:
     """Yield the heading and a row for each step, for `write_csv`."""
     yield ("Sent", "User", "Cluster", "Step", "VM ID", "State", "Ended", "Result", "Commands")
     for step in steps:

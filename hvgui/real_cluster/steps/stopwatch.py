@@ -11,7 +11,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.exchange.recording.live_readings import JobReading, LightReading
 from hvgui.exchange.recording.step_records import RealStepKind, SentStep
 from hvgui.exchange.runbook.timed_commands import timed_jobs_in
-from hvgui.real_cluster.following.completing import is_up
+from hvgui.real_cluster.following.last_known_values import is_up
 
 CLOCKS_DIFFER_MS = 5_000
 _WRITING_STEPS = (RealStepKind.ADD_DISK, RealStepKind.IMPORT, RealStepKind.COPY)

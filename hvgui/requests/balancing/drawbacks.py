@@ -7,7 +7,7 @@ from typing import NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.fault_domains import storage_site
-from hvgui.cluster.rules.measurements.route_record import find_bad_record, find_suspicion
+from hvgui.cluster.rules.measurements.route_migration_history import find_bad_record, find_suspicion
 from hvgui.cluster.rules.vms.domain_controllers import may_be_controller
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.host_rules import soft_conflicts

@@ -27,7 +27,7 @@ from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.verdict import Answer, StatedVerdict
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
     rests_on_stand_in,
@@ -37,8 +37,8 @@ from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, doubts, gap
 from hvgui.cluster.rules.network.switches import NetworkOutages, macs_left, uncommon_switches
 from hvgui.cluster.rules.numa import nodes_without_spanning
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_percent, format_rate
 from hvgui.requests.balancing.drawbacks import DrawbackCheck, Drawbacks
 from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
@@ -48,7 +48,7 @@ from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.problems import Problem, blockers, warning
 from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.failover_rules.order import hosts_anti_affined
-from hvgui.requests.findings.join import findings_against_targets
+from hvgui.requests.findings.request_warnings import findings_against_targets
 from hvgui.requests.findings.unknowns import gaps_of_targets
 from hvgui.requests.health.report import HealthFinding
 from hvgui.requests.migration.live_migration import LiveMigrate

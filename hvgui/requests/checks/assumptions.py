@@ -24,8 +24,7 @@ from hvgui.cluster.rules.knowledge.assumptions import (
     SmallerSavedState,
     SmallerVms,
 )
-from hvgui.cluster.rules.knowledge.corrections import with_node_memory
-from hvgui.cluster.rules.knowledge.details import may_lack_components
+from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
 from hvgui.cluster.rules.knowledge.facts import gap_of, source_of
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.knowledge.gaps import (
@@ -33,6 +32,7 @@ from hvgui.cluster.rules.knowledge.gaps import (
     gap_clause,
     gap_remedy,
 )
+from hvgui.cluster.rules.knowledge.record_fact_sources import may_lack_components
 from hvgui.cluster.rules.network.switches import uncommon_switches
 from hvgui.cluster.rules.vms.dynamic_memory import reclaimable_bytes
 from hvgui.cluster.rules.vms.vm_hardware import is_imported

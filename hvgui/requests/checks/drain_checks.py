@@ -1,7 +1,7 @@
 """Drain checks: why a VM can't leave its node, for forecasts, warnings and error messages.
 
-The answer for one VM is a `Stay` (`stays.py`). A VM is *bound* to its node if no other node could host it, however much
-memory were free there.
+The answer for one VM is a `Stay` (`drain_blockers.py`). A VM is *bound* to its node if no other node could host it,
+however much memory were free there.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
+from hvgui.requests.checks.drain_blockers import MAX_NAMED, Stay, StayCode, refused_stay, stay_for
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems, needs_key
 from hvgui.requests.checks.host_rules import (
     affinity_problems,
@@ -39,7 +40,6 @@ from hvgui.requests.checks.migration_checks import (
 from hvgui.requests.checks.migration_networks import excluded_network_problems
 from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.start_checks import dvd_problems, switch_problems
-from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, refused_stay, stay_for
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
 from hvgui.requests.core.request import node_name
 

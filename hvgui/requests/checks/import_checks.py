@@ -23,7 +23,6 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.assumptions import with_assumed_disk_size
-from hvgui.requests.checks.equipment import resume_warnings
 from hvgui.requests.checks.folder_checks import FOLDER_NOT_KNOWN, unknown_folder_warnings
 from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm
 from hvgui.requests.checks.host_rules import release_problems, size_problems
@@ -45,6 +44,7 @@ from hvgui.requests.checks.space_checks import (
     unread_file_size_warnings,
 )
 from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.vm_feature_warnings import resume_warnings
 from hvgui.requests.checks.volume_choice import volume_option
 from hvgui.requests.core.powershell import is_2012
 from hvgui.requests.core.problems import Problem, blockers, vm_names, warning

@@ -13,11 +13,11 @@ from hvgui.cluster.rules.quorum import quorum_status, tally_of
 from hvgui.cluster.rules.storage.pool_health import offline_without
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
+from hvgui.requests.checks.drain_blockers import MAX_NAMED, Stay, StayCode, stay_for
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.pool_checks import volume_names
-from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, stay_for
 from hvgui.requests.checks.witness_checks import MOVE_WITNESS, votes_lost_with_witness
 from hvgui.requests.core.problems import Problem, by_priority
 from hvgui.requests.core.request import node_name

@@ -11,9 +11,9 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings, ReportedMemoryStatus
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.knowledge.corrections import resized
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.numa import largest_numa_node
 from hvgui.cluster.rules.vms.dynamic_memory import is_driver_silent, reclaimable_bytes, why_it_stands

@@ -25,7 +25,6 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.assumptions import assumed_switch_warnings
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
-from hvgui.requests.checks.equipment import stop_warnings
 from hvgui.requests.checks.host_rules import is_restarted_by_drains
 from hvgui.requests.checks.migration_checks import processor_problems
 from hvgui.requests.checks.migration_networks import network_problems
@@ -34,6 +33,7 @@ from hvgui.requests.checks.route_warnings import mass_route_warnings, route_warn
 from hvgui.requests.checks.space_checks import (
     unread_disks_warnings,
 )
+from hvgui.requests.checks.vm_feature_warnings import stop_warnings
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import node_name, node_names
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.measurements.route_record import BadRecord, find_bad_record, has_bad_records
+from hvgui.cluster.rules.measurements.route_migration_history import BadRouteHistory, find_bad_record, has_bad_records
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.core.problems import Problem, warning
 
@@ -40,7 +40,7 @@ def mass_route_warnings(
                 return
 
 
-def _has_other_warning(cluster: Cluster, record: BadRecord, vms: Sequence[VirtualMachine]) -> bool:
+def _has_other_warning(cluster: Cluster, record: BadRouteHistory, vms: Sequence[VirtualMachine]) -> bool:
     """Return whether a finding already warns these VMs of the same failures, or of their cause."""
     if not record.has_only_failures:
         return False

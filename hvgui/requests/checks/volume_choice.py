@@ -143,7 +143,7 @@ class VolumeOption(msgspec.Struct, frozen=True):
 
 def volume_option(cluster: Cluster, place: StoragePlace, needed_bytes: int, node: NodeId | None = None) -> VolumeOption:
     """Return what more files would do to a place. `node` is the one that writes them."""
-    from hvgui.cluster.rules.measurements.past_use import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
+    from hvgui.cluster.rules.measurements.usage_history import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
 
     size = place_size(cluster, place)
     days_left = None

@@ -25,7 +25,7 @@ from hvgui.requests.conditions.new_vm import NEW_VM
 from hvgui.requests.core.problems import NOT_KNOWN, NOT_READ, Problem, blockers, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.blind_spots import LOGGED_ERROR
-from hvgui.requests.findings.join import finding_behind
+from hvgui.requests.findings.request_warnings import finding_behind
 from hvgui.requests.findings.unknowns import unknown_reasons
 from hvgui.requests.health.report import HealthReport
 

@@ -9,7 +9,7 @@ Rules that every command keeps:
 - What is piped into a command that changes something is exactly one object, and so is what `$name = Get-...` finds. A
   runbook stops otherwise. For any number of objects, write `ForEach-Object` or `@(...)`.
 - Only what differs from the lab's cluster is written, and a list is changed, never replaced: the real cluster may have
-  changed since it was read. If nothing differs, the text is `NOTHING`. For unread values, see `entered.py`.
+  changed since it was read. If nothing differs, the text is `NOTHING`. For unread values, see `entered_values.py`.
 - Files are touched on a node, not on the computer that runs the command.
 - What a lab can't know is asked for with `asked`. A runbook makes a mandatory parameter of it.
 - The size of a disk, volume or partition is rounded up with `whole_megabytes`.

@@ -119,7 +119,8 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
     def statements(self, cluster: Cluster) -> str:
         """Return the commands that do the same on a real cluster, or a comment that says why there are none.
 
-        They are material for a step, and never leave the program as they are: see `exchange/runbook/pasting.py`.
+        They are material for a step, and never leave the program as they are: see
+        `exchange/runbook/clipboard_script.py`.
         """
         names = self.names(cluster)
         if self.cmdlet.startswith("# "):

@@ -18,7 +18,7 @@ from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     confirmed_keys,
     values_to_write,
 )
@@ -98,7 +98,7 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
     possible: tuple[NodeId, ...] | None = None
     """None: every node."""
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         named = [*self.preferred, *(self.possible or ())]
@@ -177,7 +177,7 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
     start_delay_seconds: float = 0.0
     priority: Priority = Priority.MEDIUM
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         policy = self.policy

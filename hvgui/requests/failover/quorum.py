@@ -28,7 +28,7 @@ from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
 from hvgui.requests.bases import JoinedRequest, NodeRequest
 from hvgui.requests.checks.isolation_checks import Isolation
 from hvgui.requests.checks.site_checks import site_problems, sites_of
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     is_assumed,
     values_to_write,
 )
@@ -209,7 +209,7 @@ class SetHeartbeat(JoinedRequest, frozen=True, tag="set-heartbeat"):
 
     heartbeat: HeartbeatSettings
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     def title(self, cluster: Cluster) -> str:
         heartbeat = self.heartbeat

@@ -11,7 +11,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.bases import JoinedRequest, NodeRequest
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     is_assumed,
     values_to_write,
 )
@@ -55,7 +55,7 @@ class SetResiliency(JoinedRequest, frozen=True, tag="set-resiliency"):
 
     resiliency: ResiliencySettings
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         return isolation_problems(cluster) or tuple(self._problems())

@@ -15,7 +15,7 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, severity_of_fault, still_applies
-from hvgui.cluster.rules.health.check import Each, FaultRule, volume_of
+from hvgui.cluster.rules.health.check import FaultRule, FindingScope, volume_of
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.storage.node_drives import with_present_drives
 from hvgui.cluster.values.ids import VmId
@@ -31,7 +31,7 @@ _DISMISSIBLE_KINDS = frozenset(state.finding_kind for state, rule in RULE_OF_STA
 
 def open_fault_findings(cluster: Cluster, *, are_grouped: bool) -> Iterator[HealthFinding]:
     """Yield the findings that faults share, or those of single faults. Health lists them in different places."""
-    kinds = {kind for kind, rule in RULE_OF_STATE.items() if (rule.each is not Each.FAULT) == are_grouped}
+    kinds = {kind for kind, rule in RULE_OF_STATE.items() if (rule.each is not FindingScope.FAULT) == are_grouped}
     return findings_on(cluster, (fault for fault in open_faults(cluster) if fault.kind in kinds))
 
 
@@ -48,7 +48,7 @@ def _by_cause(cluster: Cluster, faults: Iterable[ReportedFault]) -> list[list[Re
         rule = RULE_OF_STATE.get(fault.kind)
         if rule is None or not still_applies(cluster, fault):
             continue
-        if rule.each is Each.FAULT:
+        if rule.each is FindingScope.FAULT:
             single.append([fault])
         else:
             grouped[fault.kind, _cause_name(cluster, rule, fault)].append(fault)
@@ -58,13 +58,13 @@ def _by_cause(cluster: Cluster, faults: Iterable[ReportedFault]) -> list[list[Re
 
 def _cause_name(cluster: Cluster, rule: FaultRule, fault: ReportedFault) -> str:
     """Return how the key of a fault's finding ends. Accepted risks are stored by key, so that must never change."""
-    if rule.each is Each.CLUSTER:
+    if rule.each is FindingScope.CLUSTER:
         return ""
-    if rule.each is Each.PART:
+    if rule.each is FindingScope.PART:
         return fault.part.casefold()
     if rule.can_be_dismissed and fault.vm is not None:
         return f"{cluster.vms[fault.vm].name} {fault.part}"
-    if rule.each is Each.FAULT and fault.vm is not None:
+    if rule.each is FindingScope.FAULT and fault.vm is not None:
         return cluster.vms[fault.vm].name
     return fault.name.casefold()
 

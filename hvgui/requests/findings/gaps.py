@@ -10,9 +10,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGap, GapCause, Topic
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.knowledge.earlier_records import PARTS_OF_NODE_CONDITION
 from hvgui.cluster.rules.knowledge.gap_index import possible_gaps
 from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy, open_part, questions_needing
+from hvgui.cluster.rules.knowledge.legacy_records import PARTS_OF_NODE_CONDITION
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.parts import (

@@ -14,7 +14,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.gap_index import open_gap_of, possible_gaps
-from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, About
+from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, GapScope
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -150,7 +150,7 @@ class _MissingFactSearch:
 def _only_lacks_nodes(topic: Topic, gaps: Sequence[FactGap]) -> bool:
     """Return whether a fact is missing for just the nodes that weren't read. Dozens of facts then share one answer."""
     rules = TOPICS[topic]
-    return rules.about is About.NODES and not rules.entry and all(gap.topic is Topic.NODE for gap in gaps)
+    return rules.about is GapScope.NODES and not rules.entry and all(gap.topic is Topic.NODE for gap in gaps)
 
 
 def _fits_either_way(gap: FactGap, record: object, vms: Sequence[VirtualMachine]) -> bool:
@@ -180,14 +180,14 @@ def _records_for(
 ) -> Iterator[tuple[int, object]]:
     """Yield the objects to ask about a topic, each with its ID. None stands for the cluster."""
     about = TOPICS[topic].about
-    if about is About.VMS:
+    if about is GapScope.VMS:
         yield from ((vm.id, vm) for vm in _vms_in(candidates, needs.vms))
-    elif about is About.NODES:
+    elif about is GapScope.NODES:
         nodes = (cluster.nodes[node] for node in _nodes_in(candidates, _nodes_of(needs)))
         # Among several nodes, one that is down and empty takes no part.
         present = (node for node in nodes if len(needs.nodes) < 2 or node.is_up or cluster.vms_on(node.id))
         yield from ((node.id, node) for node in present)
-    elif about is About.VOLUMES or any(gap.volumes for gap in candidates):
+    elif about is GapScope.VOLUMES or any(gap.volumes for gap in candidates):
         yield from _volumes_for(cluster, topic, needs, candidates)
     elif any(gap.nodes for gap in candidates):
         yield from ((node, cluster.nodes[node]) for node in _nodes_of(needs))

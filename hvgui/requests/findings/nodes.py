@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.nodes import DrainState, Node
 from hvgui.cluster.rules.effects import Effect
-from hvgui.cluster.rules.knowledge.fault_doubts import with_other_system_drive
+from hvgui.cluster.rules.knowledge.unmodeled_faults import with_other_system_drive
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import count_of, list_names, plural

@@ -80,7 +80,7 @@ def full_drive(cluster: Cluster, drive: NodeDrive) -> HealthFinding | None:
 
 def full_volume(cluster: Cluster, volume: Volume) -> HealthFinding | None:
     """Return the finding on a volume's space, if it has too little."""
-    from hvgui.cluster.rules.measurements.past_use import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
+    from hvgui.cluster.rules.measurements.usage_history import past_use_of  # noqa: PLC0415  the start page must not wait for numpy
 
     growth = past_use_of(cluster, volume).trend
     free_bytes = max(0, room_bytes(cluster, volume))

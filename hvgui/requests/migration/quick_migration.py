@@ -20,7 +20,6 @@ from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.bases import JoinedRequest
 from hvgui.requests.checks.automatic_checkpoints import stop_merge_warnings
-from hvgui.requests.checks.equipment import SHUTDOWN_FACTS, resume_warnings, shutdown_warnings
 from hvgui.requests.checks.host_rules import without_affinity_rules
 from hvgui.requests.checks.memory_files import start_room_problems
 from hvgui.requests.checks.migration_checks import (
@@ -43,6 +42,7 @@ from hvgui.requests.checks.space_checks import (
 )
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.storage_checks import save_room_problems, slow_storage_problems
+from hvgui.requests.checks.vm_feature_warnings import SHUTDOWN_FACTS, resume_warnings, shutdown_warnings
 from hvgui.requests.core.needs import ROOM_FOR_VMS, Needs
 from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, steps
 from hvgui.requests.core.problems import Problem

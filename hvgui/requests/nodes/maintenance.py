@@ -39,7 +39,6 @@ from hvgui.requests.checks.drain_checks import (
     saved_problems,
     still_there,
 )
-from hvgui.requests.checks.equipment import stop_warnings
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.maintenance_checks import (
     FEWER_AT_ONCE,
@@ -51,6 +50,7 @@ from hvgui.requests.checks.maintenance_checks import (
 )
 from hvgui.requests.checks.move_warnings import emptying_problems
 from hvgui.requests.checks.pool_checks import heals_by_itself, turn_problems, unhealthy_problems
+from hvgui.requests.checks.vm_feature_warnings import stop_warnings
 from hvgui.requests.core.needs import Facts
 from hvgui.requests.core.powershell import (
     cim_session,

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node, NodeState
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.rules.knowledge.corrections import with_node_memory
+from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import NodeId

@@ -23,8 +23,8 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.verdict import Failure, FailureVerdict, Reason, ReasonCode, VerdictValue
 from hvgui.cluster.rules.fault_domains import FaultDomain, has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.knowledge.facts import gap_of
-from hvgui.cluster.rules.knowledge.fault_doubts import SHARE_INSIDE, UNEXPLAINED_STATE
 from hvgui.cluster.rules.knowledge.gaps import doubts
+from hvgui.cluster.rules.knowledge.unmodeled_faults import SHARE_INSIDE, UNEXPLAINED_STATE
 from hvgui.cluster.rules.quorum import quorum_status, quorum_status_among, tally_of
 from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.rules.storage.pool_health import survives_any_two

@@ -34,8 +34,8 @@ from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.findings.faults import findings_on
-from hvgui.requests.findings.join import endangering
 from hvgui.requests.findings.parts import some_vms
+from hvgui.requests.findings.request_warnings import endangering
 from hvgui.requests.findings.volumes import full_drive, full_volume
 from hvgui.requests.health.report import HealthFinding
 

@@ -14,11 +14,11 @@ from hvgui.cluster.records.quorum import QuorumModel, Tally
 from hvgui.cluster.results.assessment import Aspect, Statement, stated
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.quorum import (
     has_lost_witness,
@@ -26,8 +26,8 @@ from hvgui.cluster.rules.quorum import (
     shown_quorum_status,
     witness_node,
 )
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity

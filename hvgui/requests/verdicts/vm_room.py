@@ -33,20 +33,20 @@ from hvgui.cluster.results.verdict import (
     Reason,
 )
 from hvgui.cluster.rules.fault_domains import has_witness, nodes_in, places, sans_in
-from hvgui.cluster.rules.knowledge.capacity_needs import DECIDE_ROOM
-from hvgui.cluster.rules.knowledge.facts import source_of, vms_by_source
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.capacity_needs import DECIDE_ROOM
+from hvgui.cluster.rules.knowledge.facts import source_of, vms_by_source
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
 from hvgui.cluster.rules.knowledge.volume_facts import has_estimated_use
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.storage import pool_capacity
 from hvgui.cluster.rules.storage.volume_space import FULL
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
 from hvgui.requests.checks.start_checks import min_vcpus, sizes_of

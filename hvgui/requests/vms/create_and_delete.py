@@ -21,13 +21,13 @@ from hvgui.cluster.records.vm_settings import (
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile, in_terms_of
-from hvgui.cluster.rules.earlier_rules import new_linux_lacks_drivers
 from hvgui.cluster.rules.effects import (
     Effect,
     creating,
     starting_new,
     writing_disks,
 )
+from hvgui.cluster.rules.legacy_engine_rules import new_linux_lacks_drivers
 from hvgui.cluster.rules.network.switches import connected, joined_to_switch, switch_name
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.new_files import clustered_folder, new_folder

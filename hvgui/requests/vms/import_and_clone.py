@@ -12,9 +12,9 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk, content_mark
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import Clients, StartAction
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
-from hvgui.cluster.rules.earlier_rules import makes_up_paths
 from hvgui.cluster.rules.effects import Effect, VmSource, copying, creating, starting_new, writing_disks
 from hvgui.cluster.rules.knowledge.sources import imported_original
+from hvgui.cluster.rules.legacy_engine_rules import makes_up_paths
 from hvgui.cluster.rules.storage.new_files import at_known_root, new_folder, shared_place
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.versions import exports_running_vms
@@ -27,11 +27,11 @@ from hvgui.cluster.values.units import one_line
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.disk_plan import extension, shared_file_name
-from hvgui.requests.checks.equipment import copy_warnings, export_warnings
 from hvgui.requests.checks.folder_checks import BAD_FOLDER, entered_folder_problems
 from hvgui.requests.checks.import_checks import import_problems
 from hvgui.requests.checks.incoming_vm import ExportFacts, IncomingVm, free_folder
 from hvgui.requests.checks.new_vm_checks import machine_problems
+from hvgui.requests.checks.vm_feature_warnings import copy_warnings, export_warnings
 from hvgui.requests.core.needs import VM_STATE, VM_STATE_AND_ROLE, Needs
 from hvgui.requests.core.powershell import (
     HAS_FILE,

@@ -32,11 +32,6 @@ from hvgui.requests.checks.automatic_checkpoints import (
     lost_checkpoint_warnings,
     stop_merge_warnings,
 )
-from hvgui.requests.checks.equipment import (
-    forced_shutdown_warning,
-    resume_warnings,
-    silence_warnings,
-)
 from hvgui.requests.checks.host_rules import device_problems, shrinking_problems
 from hvgui.requests.checks.memory_files import start_room_problems
 from hvgui.requests.checks.needed_files import written_parent_warnings
@@ -52,6 +47,11 @@ from hvgui.requests.checks.storage_checks import (
     save_room_problems,
     slow_storage_problems,
     without_room,
+)
+from hvgui.requests.checks.vm_feature_warnings import (
+    forced_shutdown_warning,
+    resume_warnings,
+    silence_warnings,
 )
 from hvgui.requests.checks.witness_checks import witness_vm_problems
 from hvgui.requests.core.azure_arc import ArcLimit

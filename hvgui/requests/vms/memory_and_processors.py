@@ -18,7 +18,7 @@ from hvgui.cluster.rules.effects import (
     changing_memory,
     restarting_with_memory,
 )
-from hvgui.cluster.rules.knowledge.corrections import with_vm_size
+from hvgui.cluster.rules.knowledge.corrected_records import with_vm_size
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
@@ -28,7 +28,6 @@ from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest
 from hvgui.requests.checks.assumptions import with_assumed_memory, with_assumed_state
 from hvgui.requests.checks.automatic_checkpoints import stop_merge_warnings
-from hvgui.requests.checks.equipment import SHUTDOWN_FACTS, shutdown_warnings
 from hvgui.requests.checks.host_rules import older_version
 from hvgui.requests.checks.memory_checks import (
     rounded_settings,
@@ -39,8 +38,9 @@ from hvgui.requests.checks.memory_checks import (
 )
 from hvgui.requests.checks.memory_warnings import WEIGHT_STEP, memory_warnings, needs_wmi
 from hvgui.requests.checks.start_checks import reserve_problems, small_node_problems
+from hvgui.requests.checks.vm_feature_warnings import SHUTDOWN_FACTS, shutdown_warnings
 from hvgui.requests.core.azure_arc import ArcLimit
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     ENTERABLE,
     assumed_keys,
     only_these,
@@ -77,7 +77,7 @@ class SetMemory(FreeVmRequest, frozen=True, tag="set-memory"):
 
     settings: MemorySettings
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     leaves_files: ClassVar[bool] = True
 
@@ -180,7 +180,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
     have in common. Before 2025, this is the only mode.
     """
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     leaves_files: ClassVar[bool] = True
 

@@ -9,10 +9,10 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine, reserves_memory_file
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.quorum import members
 from hvgui.requests.checks.memory_checks import is_resized_while_running, takes_more_memory
 from hvgui.requests.core.needs import STATES, Needs

@@ -14,21 +14,21 @@ from hvgui.cluster.rules.effects import (
     Effect,
     restarting_with_memory,
 )
-from hvgui.cluster.rules.knowledge.corrections import resized
+from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.automatic_checkpoints import stop_merge_warnings
-from hvgui.requests.checks.equipment import silence_warnings
 from hvgui.requests.checks.memory_checks import rounded_settings
+from hvgui.requests.checks.vm_feature_warnings import silence_warnings
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.guesses import obstacles, unless_guessed
 from hvgui.requests.core.needs import Needs
 from hvgui.requests.core.powershell import NOTHING
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import vm_name
-from hvgui.requests.findings.join import with_findings
+from hvgui.requests.findings.request_warnings import with_findings
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, commands_with_restart
 
@@ -41,7 +41,7 @@ class RestartWithMemory(FreeVmRequest, frozen=True, tag="restart-with-memory"):
 
     settings: MemorySettings
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     @property
     def change(self) -> SetMemory:

@@ -25,7 +25,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState, discs_to_eject, reserves_memory_file
 from hvgui.cluster.releases.profiles import capabilities, runs_version
 from hvgui.cluster.rules.effects import Effect, configuring
-from hvgui.cluster.rules.knowledge.details import may_lack_components
+from hvgui.cluster.rules.knowledge.record_fact_sources import may_lack_components
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import PRODUCTION_CHECKPOINTS_VERSION, has_version, release_of, version_of
 from hvgui.cluster.rules.vms.guests import has_drivers_in_kernel, system_of
@@ -33,11 +33,11 @@ from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import one_line
 from hvgui.requests.bases import FreeVmRequest, JoinedRequest
-from hvgui.requests.checks.equipment import resume_warnings, shutdown_warnings
 from hvgui.requests.checks.host_rules import older_version, restarts_to_move
 from hvgui.requests.checks.new_vm_checks import LONGEST_NAME, name_problems, spelling_problems, taken_roles
 from hvgui.requests.checks.storage_checks import save_room_problems
-from hvgui.requests.core.entered import (
+from hvgui.requests.checks.vm_feature_warnings import resume_warnings, shutdown_warnings
+from hvgui.requests.core.entered_values import (
     confirmed_keys,
     only_these,
     service_key,
@@ -394,7 +394,7 @@ class SetAutomaticActions(JoinedRequest, frozen=True, tag="set-automatic-actions
     """How long the node waits before it starts the VM."""
     stop: StopAction = StopAction.SAVE
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     def own_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)
@@ -518,7 +518,7 @@ class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-se
     off: tuple[IntegrationService, ...] = ()
     """The services that are turned off."""
     entered: tuple[str, ...] = ()
-    """The keys of the values that were given: see `core/entered.py`."""
+    """The keys of the values that were given: see `core/entered_values.py`."""
 
     leaves_files: ClassVar[bool] = True
 

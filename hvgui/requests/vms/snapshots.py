@@ -50,7 +50,6 @@ from hvgui.requests.checks.automatic_checkpoints import (
     save_before_apply_warnings,
     stop_before_apply_command,
 )
-from hvgui.requests.checks.equipment import fibre_checkpoint_warnings, fibre_rollback_warnings, resume_warnings
 from hvgui.requests.checks.host_rules import restarts_to_move
 from hvgui.requests.checks.merging import (  # noqa: F401  released names of this module
     Merging,
@@ -68,6 +67,11 @@ from hvgui.requests.checks.space_checks import (
     reserve_warnings,
     shortage,
     unread_growth_warnings,
+)
+from hvgui.requests.checks.vm_feature_warnings import (
+    fibre_checkpoint_warnings,
+    fibre_rollback_warnings,
+    resume_warnings,
 )
 from hvgui.requests.core.needs import Facts, gap_of_vm, unread_warning
 from hvgui.requests.core.powershell import (

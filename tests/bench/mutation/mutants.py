@@ -73,7 +73,9 @@ SUBJECTS = {
         ("tests/exchange/runbook/test_guard_lines.py", "tests/exchange/runbook/test_plan_as_data.py"),
     ),
     "gate": Subject(
-        tuple(f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "outdating", "cautions")),
+        tuple(
+            f"real_cluster/steps/{name}.py" for name in ("gate", "allowed", "journal", "stale_forecasts", "cautions")
+        ),
         tuple(
             f"tests/real_cluster/steps/test_{name}.py" for name in ("gate", "allowed", "rows", "news_before_sending")
         ),

@@ -11,7 +11,7 @@ from hvgui import Lab, cli
 from hvgui.cli.terminal import BAD_INPUT
 from hvgui.exchange.building.sample_catalog import BAD_NIGHT_FILE
 from hvgui.exchange.inventory.writing import write_inventory
-from hvgui.exchange.recording.happenings import Change, SeenChange
+from hvgui.exchange.recording.events import Change, SeenChange
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.requests.nodes.failures import CrashNode

@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.world import Recorder
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
@@ -132,7 +132,9 @@ def test_target_fails_or_becomes_unavailable_while_the_vm_waits() -> None:
 def test_vm_is_placed_again_when_the_vm_releasing_memory_leaves() -> None:
     lab = _full()
     lab.until_event("failover-waits")
-    register.keep_vm(lab.world, replace(lab.world.cluster.vms[VmId(0)], guest=Guest(integration_components=False)))
+    record_updates.keep_vm(
+        lab.world, replace(lab.world.cluster.vms[VmId(0)], guest=Guest(integration_components=False))
+    )
     failed = lab.until_event("failover-failed")
     assert failed.message.endswith("it needs 2 GB of memory, and other virtual machines on NODE1 can't release more")
     lab.run(1)

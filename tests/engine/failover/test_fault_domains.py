@@ -10,7 +10,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.fault_domains import FaultDomain, fault_domains, places, storage_site
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
-from hvgui.engine.balancing.reach import Reach
+from hvgui.engine.balancing.reachability import Reach
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover.affinity import AddAffinityRule
 from hvgui.requests.failover.fault_domains import (

@@ -16,7 +16,7 @@ from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.shortcuts.fast_world import FastWorld
-from hvgui.engine.state.register import keep_vm
+from hvgui.engine.state.record_updates import keep_vm
 from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.engine.storage.io import layout_of
 from tests.harness.clusters.small_cluster import small_record, small_vm

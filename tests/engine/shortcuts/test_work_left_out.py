@@ -19,7 +19,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply, is_quiet
 from hvgui.engine.saving.saved_world import snapshot
-from hvgui.engine.state.register import keep_vm
+from hvgui.engine.state.record_updates import keep_vm
 from hvgui.engine.state.world import Recorder, World
 from hvgui.engine.storage.io import layout_of
 from hvgui.exchange.building.generated import generate_cluster
@@ -135,8 +135,8 @@ def test_leaving_out_what_has_not_changed_changes_no_result(seed: int, monkeypat
     quick = lived()
     monkeypatch.setattr("hvgui.engine.storage.lost_access._possibly_affected", lambda _, vms: vms)
     monkeypatch.setattr("hvgui.engine.state.disk_layout.is_open_to_all", lambda *_: False)
-    monkeypatch.setattr("hvgui.engine.state.register._keep_with_task", keep_vm)
-    monkeypatch.setattr("hvgui.engine.state.register._has_same_settings", lambda *_: False)
+    monkeypatch.setattr("hvgui.engine.state.record_updates._keep_with_task", keep_vm)
+    monkeypatch.setattr("hvgui.engine.state.record_updates._has_same_settings", lambda *_: False)
     monkeypatch.setattr("hvgui.requests.checks.migration_checks.is_open_to_all", lambda *_: False)
     monkeypatch.setattr(Cluster, "put_alike", Cluster.put)
     monkeypatch.setattr(Cluster, "put_progress", Cluster.put)

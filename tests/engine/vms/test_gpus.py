@@ -17,7 +17,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.engine.balancing.reach import Reach
+from hvgui.engine.balancing.reachability import Reach
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import AddAffinityRule

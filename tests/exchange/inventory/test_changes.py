@@ -20,7 +20,7 @@ from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.comparing.changes import changes_between
-from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.lab.importing.reimport import with_lab_settings
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.engine.site_labs import SOUTH, stored, two_sites
 from tests.harness.request_cases.every_request import ONE_OF_EACH

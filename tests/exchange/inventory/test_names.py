@@ -17,7 +17,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.releases.profiles import PROFILES, Transport
-from hvgui.cluster.rules.knowledge.details import may_lack_components
+from hvgui.cluster.rules.knowledge.record_fact_sources import may_lack_components
 from hvgui.cluster.values.ids import NetworkId
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.imported import ImportedInventory

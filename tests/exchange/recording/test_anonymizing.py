@@ -12,7 +12,7 @@ from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, Wind
 from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.clock_history import ClockSetting
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import Change, DrainOutcome, JobOutcome, SeenChange
+from hvgui.exchange.recording.events import Change, DrainOutcome, JobOutcome, SeenChange
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording

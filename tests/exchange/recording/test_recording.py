@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.files.sqlite_files import is_recording
 from hvgui.exchange.recording.errors import RecordingError
-from hvgui.exchange.recording.happenings import Change, DrainOutcome, FixedForecast, JobOutcome, SeenChange
+from hvgui.exchange.recording.events import Change, DrainOutcome, FixedForecast, JobOutcome, SeenChange
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, MeasuredLoads, VmReading
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording

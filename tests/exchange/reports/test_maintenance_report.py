@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     Downtime,
     FindingKind,
     MaintenanceForecast,
@@ -19,7 +20,6 @@ from hvgui.cluster.results.maintenance_plan import (
     Risk,
     Shortcut,
     VmNight,
-    WayOut,
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
@@ -47,7 +47,7 @@ def sections(forecast: MaintenanceForecast, cluster: Cluster, night: RealNight |
 
 def test_names_stay_text_in_page_and_chart(cluster: Cluster) -> None:
     forecast = made_up_night(name=NAME)
-    way = WayOut(NAME, forecast.choices, NAME)
+    way = Alternative(NAME, forecast.choices, NAME)
     forecast = replace(
         stopped_at(forecast, 1, NAME),
         title=NAME,
@@ -113,7 +113,7 @@ def test_interrupted_and_displaced_vms_are_listed(cluster: Cluster) -> None:
 
 def test_settings_ways_out_and_shortcuts_are_listed(cluster: Cluster) -> None:
     forecast = made_up_night()
-    way = WayOut("Leave out NODE03", forecast.choices, "It isn't patched.")
+    way = Alternative("Leave out NODE03", forecast.choices, "It isn't patched.")
     found = sections(
         replace(
             forecast,
@@ -157,7 +157,7 @@ def test_transcript_is_set_against_the_forecast_of_its_own_cluster(cluster: Clus
 def test_simulated_failure_is_named_but_not_offered(cluster: Cluster) -> None:
     forecast = made_up_night()
     failing = replace(forecast.choices, stays_down=(0,))
-    note = NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, "A note.", (WayOut("Try it", failing),))
+    note = NightFinding(FindingKind.NOTE, Rating.IN_PROGRESS, "A note.", (Alternative("Try it", failing),))
     assert sections(replace(forecast, findings=(note,)), cluster)["What to know"].endswith("A note.")
     assert f"{cluster.nodes[0].name} doesn't come back" in sections(replace(forecast, choices=failing), cluster)[""]
 

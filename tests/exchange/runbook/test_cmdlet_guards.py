@@ -11,7 +11,7 @@ import pytest
 import hvgui
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.runbook.address_guards import ADDRESS_GUARDS
-from hvgui.exchange.runbook.no_way_back import NO_WAY_BACK
+from hvgui.exchange.runbook.irreversible_guards import NO_WAY_BACK
 from hvgui.exchange.runbook.plan import code_of
 from hvgui.exchange.runbook.space_guards import WRITES
 from hvgui.exchange.runbook.standalone import StandaloneSteps

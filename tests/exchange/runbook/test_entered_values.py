@@ -15,7 +15,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.real_cluster.steps.allowed import _unread_settings_problems
 from hvgui.requests.catalogue import REQUEST_TYPES
-from hvgui.requests.core.entered import ENTERABLE
+from hvgui.requests.core.entered_values import ENTERABLE
 from hvgui.requests.core.powershell import NOTHING
 from hvgui.simulation.named_requests import requests_named
 from tests.harness.inventories.barely_read import barely_read

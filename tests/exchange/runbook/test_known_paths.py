@@ -21,11 +21,11 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.imports.found_vms import ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
-from hvgui.exchange.runbook.pasting import copied_requests
+from hvgui.exchange.runbook.clipboard_script import copied_requests
 from hvgui.exchange.runbook.plan import RunbookStep, code_of, literals_and_comments
 from hvgui.exchange.runbook.steps import LEAVES_NO_TRACE, ONLY_SIMULATED, step_of
 from hvgui.lab.batch.runbook import runbook_of
-from hvgui.lab.batch.runbook_making.earlier_paths import trust_imported_paths
+from hvgui.lab.batch.runbook_making.legacy_paths import trust_imported_paths
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk
 from hvgui.requests.core.powershell import commands_of

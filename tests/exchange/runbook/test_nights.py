@@ -17,7 +17,7 @@ from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
-from hvgui.exchange.runbook.night_settings import SET_BACK_TITLE
+from hvgui.exchange.runbook.temporary_settings import SET_BACK_TITLE
 from hvgui.lab.batch.runbook import runbook_of_plan
 from hvgui.requests.balancing.load_balancing import SetAutoBalancer
 from hvgui.requests.core.request import Request

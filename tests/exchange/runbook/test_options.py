@@ -20,7 +20,7 @@ from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.steps import LEAVES_NO_TRACE, ONLY_SIMULATED, step_of
-from hvgui.lab.batch.runbook_making.twins import with_safe_choice
+from hvgui.lab.batch.runbook_making.disconnected_clones import with_safe_choice
 from hvgui.requests.balancing.load_balancing import ImplementTip, SetLoadWatch
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk, PassThroughDisk

@@ -21,7 +21,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard
-from hvgui.gui.commands.opens import Assembly, finish_assemblies, is_assembling
+from hvgui.gui.commands.lazy_dialogs import DialogAssembly, finish_assemblies, is_assembling
 from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview import tab as overview_tab
@@ -85,7 +85,7 @@ def _shown(window: MainWindow) -> list[QDialog]:
 
 def _step(window: MainWindow) -> None:
     """Run one step, and nothing else."""
-    for assembly in window.findChildren(Assembly):
+    for assembly in window.findChildren(DialogAssembly):
         assembly._slices._run_next_slice()
 
 

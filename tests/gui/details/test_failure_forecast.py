@@ -17,8 +17,8 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Unwatched
-from hvgui.gui.details.calm_status import CalmStatus
 from hvgui.gui.details.failure_forecast import FailureForecast, FailureText, failure_forecast_of, node_forecast_of
+from hvgui.gui.details.idle_status import IdleStatus
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.nodes.failures import CrashNode
@@ -68,7 +68,7 @@ def test_restart_on_a_node_that_is_then_low_on_memory_has_its_own_remark(gigabyt
 
 def test_green_line_leaves_the_failure_and_an_amber_remark_to_its_details(office_facts, monkeypatch) -> None:
     remark = Remark(Rating.WARNING, "NODE2 will be low on memory.")
-    calm = CalmStatus(office_facts, office_facts)
+    calm = IdleStatus(office_facts, office_facts)
     forecast = FailureText(Rating.GOOD, "The VM restarts", "4 connections are lost.", (remark,), "It can fail over.")
     monkeypatch.setattr(calm.forecast, "of", lambda _ref: forecast)
     vm = next(vm for vm in office_facts.cluster.vms.values() if vm.is_running)

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.thorough
 _PACKAGE = Path(hvgui.__file__).parent
 _DIAGRAMS = {
     *("CardsCanvas", "ChainPicture", "ClientPicture", "DriveCards", "GuestScreen", "ImportCards", "NetworkMap"),
-    *("ProcessorPicture", "ReachPicture", "RoutePicture", "SlotCards", "TwoWaysPicture", "ValidationMap"),
+    *("ProcessorPicture", "StoragePathsPicture", "RoutePicture", "SlotCards", "AccessPathPicture", "ValidationMap"),
     *("VoteDiagram", "WiringPicture", "FeatureTable", "SwitchPicture"),
 }
 """They show objects and how they are connected, and no values on a scale."""
@@ -51,7 +51,7 @@ def test_every_painted_graph_has_a_table() -> None:
         return any(getattr(member, "name", "") == "table" for ancestor in own for member in ancestor.body)
 
     graphs = [name for name in _classes() if "PaintedGraph" in _lineage(name)[1:]]
-    assert [name for name in graphs if not has_table(name)] == ["SpotChart"], "Only a base class may lack one."
+    assert [name for name in graphs if not has_table(name)] == ["ReportChart"], "Only a base class may lack one."
 
 
 def _texts_with_a_color(path: Path) -> list[str]:

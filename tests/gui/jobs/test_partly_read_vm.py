@@ -13,8 +13,8 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.storage import disk_size_text
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.checks.volume_choice import volume_options
-from hvgui.requests.migration.moving_off import stored_bytes, stored_bytes_by_place
 from hvgui.requests.migration.storage_migration import MoveStorage, relocation
+from hvgui.requests.migration.volume_evacuation import stored_bytes, stored_bytes_by_place
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk
 from hvgui.requests.vms.import_and_clone import CloneVm

@@ -36,7 +36,7 @@ _NOT_OF_AN_OBJECT_AS_IT_IS = {
     "features/health/what_if/picture.py": "what a failure would do",
     "features/nodes/shutdown_dialog.py": "what the shutdown will do",
     "features/vms/checkpoints/tree.py": "the state in which a checkpoint was taken",
-    "space/reach_picture.py": "the copies of a mirror",
+    "space/storage_paths_picture.py": "the copies of a mirror",
 }
 _ICONS_OF_KINDS = {"sitemap", "server-2", "device-desktop", "stack-2", "database", "device-sd-card", "hard-disk"}
 """Those that are no everyday word of the code, and stand for nothing else."""

@@ -11,7 +11,7 @@ from hvgui.cluster.records.settings import MaintenancePlan, PlanState, PlanStep
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.versions import system_of
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.features.nodes.maintenance.turns import node_status, turns_of
+from hvgui.gui.features.nodes.maintenance.node_progress import node_status, turns_of
 from hvgui.gui.model.labels.releases import upgrade_text
 from tests.harness.clusters.small_cluster import small_record
 

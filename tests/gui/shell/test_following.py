@@ -29,7 +29,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.ring_buffers import gap_moments
 from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS
 from hvgui.gui.model.host_texts import HOST_TEXTS
-from hvgui.gui.shell.following.notifications import News
+from hvgui.gui.shell.following.notifications import NotificationFilter
 from hvgui.gui.shell.following.time_controls import past_moment
 
 _CALENDAR = Calendar(date(2026, 1, 1))
@@ -56,7 +56,7 @@ def _findings(*keys: str) -> list[SimpleNamespace]:
 
 
 def test_node_with_its_vms_and_its_findings_is_one_notification() -> None:
-    news = News(5 * MINUTE_NS)
+    news = NotificationFilter(5 * MINUTE_NS)
     assert not news.of_findings(_findings("old"), 0)
     assert not news.of_outages([_outage(1, 3)], 6 * MINUTE_NS), "A log tells what happened before the window opened."
     assert news.of_outages([_outage(10, 0, vms=20)], 10 * MINUTE_NS) == [_outage(10, 0, vms=20)]
@@ -69,13 +69,13 @@ def test_node_with_its_vms_and_its_findings_is_one_notification() -> None:
 
 @pytest.mark.parametrize(("node", "is_news"), [(0, False), (1, True)])
 def test_node_is_no_news_after_the_failure_of_its_own_vms(node: int, is_news: bool) -> None:
-    news = News()
+    news = NotificationFilter()
     assert news.of_outages([_outage(10, vms=2)], 10 * MINUTE_NS)
     assert bool(news.of_outages([_outage(10, node, vms=2)], 11 * MINUTE_NS)) is is_news
 
 
 def test_finding_is_only_new_again_after_it_has_been_gone_for_long() -> None:
-    news = News()
+    news = NotificationFilter()
     looks = ((0, ()), (3, ("full",)), (6, ()), (9, ("full",)), (200, ("full",)), (203, ()), (300, ("full",)))
     told = [minute for minute, keys in looks if news.of_findings(_findings(*keys), minute * MINUTE_NS)]
     assert told == [3, 300]

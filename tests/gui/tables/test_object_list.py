@@ -30,7 +30,7 @@ from hvgui.gui.model import vm_counts
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.settings import remember
 from hvgui.gui.tables import disk_growth, list_cells
-from hvgui.gui.tables.cells import Gauge, Lettering
+from hvgui.gui.tables.cells import Gauge, TextPainter
 from hvgui.gui.tables.column_widths import WidthClaim, shared_widths
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.object_list import ObjectList
@@ -172,7 +172,7 @@ def test_graph_fills_the_area_below_its_points(qtbot):
 
 @given(st.text(string.ascii_letters + string.digits + " %/", min_size=1, max_size=20), st.integers(-4, 4))
 def test_a_text_is_shortened_only_if_its_measured_width_lacks_room(qapp, text, spare_pixels):
-    lettering = Lettering()
+    lettering = TextPainter()
     room = lettering.width(text) + spare_pixels
     _, shown = lettering._laid_out(text, room, is_name=False)
     assert shown == lettering.shortened(text, room, is_name=False)

@@ -8,7 +8,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.model.labels.storage import disk_text
-from hvgui.gui.tables.cells import Lettering
+from hvgui.gui.tables.cells import TextPainter
 from tests.harness.engine.storage_labs import busy_guest, storage_record
 
 
@@ -20,6 +20,6 @@ def test_a_lost_shared_disk_is_called_detached() -> None:
 
 
 def test_a_path_that_is_too_long_keeps_its_last_folder(qtbot: QtBot) -> None:
-    lettering = Lettering()
+    lettering = TextPainter()
     shown = lettering.shortened("C:\\ClusterStorage\\Databases", lettering.width("…ge\\Databases"), is_name=True)
     assert shown.endswith("\\Databases")

@@ -16,7 +16,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.lab_picture import PictureMaker
-from hvgui.gui.details.calm_status import _of_vms
+from hvgui.gui.details.idle_status import _of_vms
 from hvgui.gui.details.state_line import state_line
 from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.network.map_tab import NetworkMap

@@ -29,7 +29,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.findings import Finding
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.details.narrowing import link_speed
+from hvgui.gui.details.calibration_dialogs import link_speed
 from hvgui.gui.features.failures.random_fields import RandomFields
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref

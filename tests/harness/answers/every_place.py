@@ -34,7 +34,7 @@ from hvgui.gui.features.overview import top_line
 from hvgui.gui.model.votes import count_votes
 from hvgui.lab.capacity.report import capacity_report
 from hvgui.lab.health.check import check_health, first_look, validate
-from hvgui.lab.maintenance.can_lose import tolerance
+from hvgui.lab.maintenance.fault_tolerance import tolerance
 from hvgui.lab.validation.running import BY_ID, ValidationPlan
 from hvgui.requests.balancing.host_rating import rate_targets
 from hvgui.requests.verdicts.assessment import assess

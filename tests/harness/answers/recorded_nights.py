@@ -10,7 +10,7 @@ from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.lab.incidents.from_readings.account import account_of_recording
-from hvgui.real_cluster.following.completing import completed
+from hvgui.real_cluster.following.last_known_values import completed
 from tests.harness.answers.seeded_nights import SeededNight, TrueOutage
 
 READING_SECONDS = 5

@@ -22,7 +22,7 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.incidents.imported_logs import with_logged_faults
 from hvgui.requests.checks.drain_checks import bound_vms
 from hvgui.requests.checks.move_warnings import workgroup_problems
-from hvgui.requests.findings.join import endangering
+from hvgui.requests.findings.request_warnings import endangering
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.inventories.collected_inventories import Json
 from tests.harness.inventories.contradictions import DOUBTS, complete

@@ -21,7 +21,7 @@ from msgspec import Struct
 from msgspec.structs import fields, replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.rules.knowledge.figures import NOTE_BEGINNING
+from hvgui.cluster.rules.knowledge.assumed_figures import NOTE_BEGINNING
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
 from hvgui.cluster.values.ids import SanId
 from hvgui.cluster.values.units import GIB
@@ -29,10 +29,10 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.inventory.imported import ImportedInventory
-from hvgui.lab.importing.finishing import finished
 from hvgui.lab.importing.inventory import import_inventory
+from hvgui.lab.importing.post_import import finished
 from hvgui.requests.core.request import Request
-from hvgui.requests.storage.corrections import CorrectSanSpeed
+from hvgui.requests.storage.correct_speed_and_space import CorrectSanSpeed
 from tests.harness.inventories.broken_chains import give_checkpoints
 from tests.harness.inventories.collected_inventories import collected_by
 from tests.harness.inventories.read_in_full import disk_entry, full_inventory, vm_in

@@ -9,7 +9,7 @@ from typing import Any
 
 from hvgui.real_cluster.checking.real_check import check_connection
 from hvgui.real_cluster.checking.report import ConnectionReport, OnProgress
-from hvgui.real_cluster.powershell.lines import ScriptQuestion
+from hvgui.real_cluster.powershell.protocol import ScriptQuestion
 from hvgui.real_cluster.powershell.script_process import OnOutput
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from tests.harness.real_cluster.scripted_cluster import ImitatedScript, small_record

@@ -16,7 +16,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.exchange.recording.events import JobOutcome
 from hvgui.exchange.recording.live_readings import (
     CopyCounters,
     FullReading,
@@ -24,8 +24,8 @@ from hvgui.exchange.recording.live_readings import (
     LightReading,
     LoggedMigration,
     MeasuredLoads,
+    NoAnswerCause,
     NodeReading,
-    Silence,
     VmReading,
     VolumeReading,
 )
@@ -62,7 +62,7 @@ class MadeUpReadings:
         self._inventory = inventory_of(record, datetime.fromtimestamp(START_MS / 1000, UTC))
 
     def silence(self, row: int) -> None:
-        silent = replace(self.nodes[row], silence=Silence.NO_ANSWER, answered_ms=self.time_ms)
+        silent = replace(self.nodes[row], silence=NoAnswerCause.NO_ANSWER, answered_ms=self.time_ms)
         self.nodes = (*self.nodes[:row], silent, *self.nodes[row + 1 :])
 
     def full(self) -> FullReading:

@@ -33,7 +33,7 @@ from hvgui.exchange.building.samples import (
 from hvgui.exchange.inventory.collector import CollectorOptions, CollectorStep, OnCollectorStep
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.source import ConnectionTrouble, SourceMessage
-from hvgui.real_cluster.powershell.lines import ScriptQuestion
+from hvgui.real_cluster.powershell.protocol import ScriptQuestion
 from hvgui.real_cluster.powershell.script_process import SCRIPT_NAME, OnOutput, ScriptProcess
 from hvgui.real_cluster.powershell.source import PowerShellSource
 from hvgui.real_cluster.practice.practice import SimulatedCluster

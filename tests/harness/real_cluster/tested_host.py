@@ -21,7 +21,7 @@ from hvgui.exchange.recording.live_readings import FullReading, LightReading, Me
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.exchange.recording.step_records import RealStepKind
 from hvgui.real_cluster.practice.simulated_cluster import DEFAULT_START_MS
-from hvgui.real_cluster.steps.self_test import course, own_vms, report, run
+from hvgui.real_cluster.steps.self_test import own_vms, planned_steps, report, run
 from hvgui.real_cluster.steps.self_test.followed_host import FollowedHost
 from hvgui.real_cluster.steps.step_process import script_result
 from tests.harness.powershell.changing_host import ChangingHost
@@ -154,6 +154,6 @@ def served_host(
 
 def shorten_course(monkeypatch: pytest.MonkeyPatch, kinds: Sequence[RealStepKind], *more_users: object) -> None:
     """Leave only the first reading and these kinds of steps in the test."""
-    steps = tuple(step for step in course.COURSE if step.kind is None or step.kind in kinds)
+    steps = tuple(step for step in planned_steps.COURSE if step.kind is None or step.kind in kinds)
     for module in (run, report, *more_users):
         monkeypatch.setattr(module, "COURSE", steps)

@@ -42,7 +42,7 @@ from hvgui.requests.failover.fault_domains import (
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 from hvgui.requests.failover.resiliency import ClearQuarantine, SetResiliency, SetVmResiliency
 from hvgui.requests.health.risks import AcceptRisk
-from hvgui.requests.migration.corrections import EnterMigrationTime
+from hvgui.requests.migration.correct_migration_time import EnterMigrationTime
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -57,14 +57,14 @@ from hvgui.requests.network.cluster_networks import (
     SetNetworkRole,
 )
 from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
-from hvgui.requests.nodes.corrections import CorrectNodeMemory, CorrectNodeProcessors
+from hvgui.requests.nodes.correct_hardware import CorrectNodeMemory, CorrectNodeProcessors
 from hvgui.requests.nodes.failures import CrashNode, MisconfigureNode, PowerOnNode, SetNodeRight
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates, SetNodeMemory
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
-from hvgui.requests.storage.corrections import (
+from hvgui.requests.storage.correct_speed_and_space import (
     CorrectDriveSpace,
     CorrectSanSpeed,
     CorrectVolumeSize,
@@ -87,7 +87,7 @@ from hvgui.requests.storage.pool import (
 )
 from hvgui.requests.storage.sans import PresentLun, SetReservations, SetSanLatency, SetSanNetwork
 from hvgui.requests.storage.shared_volumes import AddFileShare
-from hvgui.requests.vms.corrections import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
+from hvgui.requests.vms.correct_size_and_writes import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
 from hvgui.requests.vms.gpus import AssignDevice, ReleaseDevices, SetGpus
 from hvgui.requests.vms.import_and_clone import CancelImport, CloneVm, Generalise, ImportVm, RecordExport, SetTemplate

@@ -7,7 +7,7 @@ import re
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.exchange.runbook.pasting import copied_requests
+from hvgui.exchange.runbook.clipboard_script import copied_requests
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
 from hvgui.requests.vms.import_and_clone import ImportVm

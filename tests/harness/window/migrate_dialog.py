@@ -7,7 +7,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import built
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog, migrate_dialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView

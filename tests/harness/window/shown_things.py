@@ -30,7 +30,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
-from hvgui.cluster.values.marks import MARK
+from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.shell.application import Application

@@ -27,12 +27,12 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import is_assembling
+from hvgui.gui.commands.lazy_dialogs import is_assembling
 from hvgui.gui.commands.planning import requests_for
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.new_lab.import_cluster import ReadBy
+from hvgui.gui.features.new_lab.import_cluster import InventorySource
 from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
@@ -432,7 +432,7 @@ class Tour:
             app.window.registry.give(BY_ID["file.read-again"])
             self._until(lambda: not is_assembling())
             page, before = visible_page(app, "read cluster"), app.bridge
-            page["source"].value, page["inventory file"].value = ReadBy.FILE, inventory
+            page["source"].value, page["inventory file"].value = InventorySource.FILE, inventory
             main_button(page).click()
             self._until(lambda: not isValid(page) or not page.work.is_busy)
             changes = visible_page(app, "cluster changes")

@@ -44,7 +44,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import finish_assemblies
+from hvgui.gui.commands.lazy_dialogs import finish_assemblies
 from hvgui.gui.model import objects
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application

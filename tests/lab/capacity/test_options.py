@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import CapacityQuestion
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.saving import saved_world

@@ -25,7 +25,7 @@ from hvgui.engine.saving.state_parts import PartsEncoder
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.file import moments
-from hvgui.lab.file.patches import apply_patch, make_patch
+from hvgui.lab.file.state_deltas import apply_patch, make_patch
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 from tests.harness.engine.driven_lab import driven

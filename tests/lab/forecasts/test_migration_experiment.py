@@ -35,7 +35,7 @@ from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.settings import SetMigrationSettings
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
-from hvgui.requests.vms.corrections import CorrectMemoryWrites
+from hvgui.requests.vms.correct_size_and_writes import CorrectMemoryWrites
 from tests.harness.inventories.barely_read import barely_read_record
 
 SAMPLES = ("article-lab", "medium-business-4", "hyperconverged", "small-business")

@@ -15,7 +15,7 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
-from hvgui.requests.storage.corrections import CorrectVolumeSize
+from hvgui.requests.storage.correct_speed_and_space import CorrectVolumeSize
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.vms.import_and_clone import CloneVm, RecordExport

@@ -64,7 +64,7 @@ from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.verdicts import one_more_vm
 from hvgui.requests.verdicts.assessment import assess, worsened
-from hvgui.requests.vms.corrections import CorrectVmSize
+from hvgui.requests.vms.correct_size_and_writes import CorrectVmSize
 from hvgui.requests.vms.settings import SetNotes
 from tests.harness.clusters.random_clusters import random_cluster
 from tests.harness.clusters.small_cluster import small_record, small_vm

@@ -17,7 +17,7 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.measurements.past_use import volume_trend
+from hvgui.cluster.rules.measurements.usage_history import volume_trend
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world

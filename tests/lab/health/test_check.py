@@ -22,7 +22,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.health.trial import carry_out, try_fix
 from hvgui.lab.importing.inventory import import_inventory
-from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.lab.importing.reimport import with_lab_settings
 from hvgui.requests.checks.merging import max_merge_bytes
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import AcceptRisk, accept, reopen

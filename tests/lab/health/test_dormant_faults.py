@@ -15,7 +15,7 @@ from hvgui.cluster.records.gaps import BadState, FactGaps, ReportedFault
 from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.rules.health.catalogue import HEALTH_CHECKS, RULE_OF_STATE
-from hvgui.cluster.rules.health.check import Each
+from hvgui.cluster.rules.health.check import FindingScope
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
@@ -85,7 +85,7 @@ def test_sound_cluster_has_all_facts_and_no_fault(folder: Path) -> None:
 
 
 def test_every_condition_is_tested() -> None:
-    assert {kind.finding_kind for kind, rule in RULE_OF_STATE.items() if rule.each is not Each.FAULT} <= {
+    assert {kind.finding_kind for kind, rule in RULE_OF_STATE.items() if rule.each is not FindingScope.FAULT} <= {
         kind for kind, _, _ in (*CRITICAL, *WARNINGS, *NOTES, *OF_POOL)
     }
 

@@ -16,8 +16,8 @@ from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.gui.details.failure_forecast import node_forecast_of
 from hvgui.gui.features.health.what_if.answer import case_brief
-from hvgui.gui.space.reach import volume_reach
 from hvgui.gui.space.space_parts import SpaceChange, SpacePartKind, space_picture
+from hvgui.gui.space.storage_paths import volume_reach
 from hvgui.lab.health.check import check_health, first_look
 from hvgui.lab.what_if.analysis import drive_cases
 from hvgui.lab.what_if.failure_preview import preview_failure

@@ -12,10 +12,10 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import RECORDED_WEEK, Input
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.knowledge.sources import origin_of
-from hvgui.cluster.rules.measurements.past_use import memory_history, volume_history
+from hvgui.cluster.rules.measurements.usage_history import memory_history, volume_history
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.exchange.recording.events import JobOutcome
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
 from hvgui.lab.capacity.right_sizing import right_sizing

@@ -16,7 +16,7 @@ from hvgui import Lab, RefusedError
 from hvgui.cluster.records.vms import ReadFault, VmState
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.values.units import GIB, MIB
-from hvgui.lab.health.since import compare_readings
+from hvgui.lab.health.changes_since_reading import compare_readings
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy

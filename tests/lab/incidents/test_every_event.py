@@ -18,7 +18,7 @@ from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.incident_series import condensed, series_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.writing import write_inventory
-from hvgui.lab.incidents.from_logs import forms
+from hvgui.lab.incidents.from_logs import event_schemas
 from hvgui.lab.incidents.from_logs.account import account_of_logs
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 from tests.harness.answers.jumbled_logs import RECORD, fitting_fields, jumbled_excerpts
@@ -42,8 +42,8 @@ def shown_ids(happened: WhatHappened) -> tuple[set[int], list[int]]:
 def test_jumble_has_every_known_form() -> None:
     fitting = fitting_fields(Random(0))
     events = [WindowsEvent(1, 0, *kind, fields) for kind, fields in fitting.items()]
-    known = {(event.provider.lower(), event.number) for event in events if forms.form_of(event).sentence}
-    assert known == set(forms._FORMS)
+    known = {(event.provider.lower(), event.number) for event in events if event_schemas.form_of(event).sentence}
+    assert known == set(event_schemas._FORMS)
 
 
 @pytest.mark.parametrize("seeds", SEEDS)

@@ -20,7 +20,7 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.results.incident_text import incident_sentence
 from hvgui.exchange.recording.anonymizing import anonymize_recording
-from hvgui.exchange.recording.happenings import Change, JobOutcome
+from hvgui.exchange.recording.events import Change, JobOutcome
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.batch.dated_incidents import recorded_incidents
 from hvgui.lab.incidents.from_readings.account import ReadingsAccount, listed_changes

@@ -14,7 +14,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.lab.file.reading import OPENING_EVENTS
 from hvgui.lab.incidents.incident_log import IncidentLog
-from hvgui.lab.incidents.tracked import Outage
+from hvgui.lab.incidents.tracked_incidents import Outage
 from hvgui.lab.messages.frames import Opening
 from hvgui.lab.running.session import Session
 from hvgui.requests.storage.sans import FailSan

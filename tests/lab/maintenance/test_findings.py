@@ -1,4 +1,4 @@
-"""A maintenance plan says what to know, the worst first, and each of its ways out removes its finding."""
+"""A maintenance plan says what to know, the worst first, and each of its alternatives removes its finding."""
 
 from __future__ import annotations
 
@@ -47,11 +47,11 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.lab.maintenance.alternatives import with_ways_out_of_other_runs
 from hvgui.lab.maintenance.choices import filled_in, requests_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
 from hvgui.lab.maintenance.night import run_night
 from hvgui.lab.maintenance.planning import plan_maintenance
-from hvgui.lab.maintenance.ways_out import with_ways_out_of_other_runs
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.engine.chaos_labs import chaos_record, pool_chaos_record

@@ -16,8 +16,8 @@ from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.reports.chart_marks import ChartCaption, text_width
 from hvgui.exchange.reports.last_night_chart import last_night_chart
-from hvgui.lab.maintenance.basis import sources_of_plan
 from hvgui.lab.maintenance.choices import filled_in
+from hvgui.lab.maintenance.data_sources import sources_of_plan
 from hvgui.lab.maintenance.last_night import compare_last_night
 from hvgui.lab.maintenance.night import typical_night, world_at_start
 from tests.harness.inventories.logged_nights import DAY, Logs

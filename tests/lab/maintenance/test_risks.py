@@ -13,19 +13,19 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     FindingKind,
     MaintenanceChoices,
     MaintenanceForecast,
     NightFinding,
     Stage,
-    WayOut,
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world
-from hvgui.lab.maintenance.can_lose import can_lose_of
 from hvgui.lab.maintenance.choices import PlanError
+from hvgui.lab.maintenance.fault_tolerance import can_lose_of
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.lab.maintenance.risks import risks_of
 from tests.harness.clusters.small_cluster import small_record, small_vm
@@ -50,7 +50,7 @@ def of_kind(forecast: MaintenanceForecast, kind: FindingKind) -> list[NightFindi
     return [one for one in forecast.findings if one.kind is kind]
 
 
-def way(finding: NightFinding, label: str) -> WayOut:
+def way(finding: NightFinding, label: str) -> Alternative:
     return next(one for one in finding.ways_out if one.label == label)
 
 

@@ -24,7 +24,8 @@ from hvgui.engine.state.guests import demand_in
 from hvgui.engine.state.world import World
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.samples import sample
-from hvgui.lab.maintenance.can_lose import (
+from hvgui.lab.maintenance.choices import filled_in
+from hvgui.lab.maintenance.fault_tolerance import (
     Tolerance,
     can_lose_of,
     least_to_lose,
@@ -32,7 +33,6 @@ from hvgui.lab.maintenance.can_lose import (
     tolerance,
     tolerance_up_to_one,
 )
-from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import run_night, try_seed
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.clusters.tight_clusters import tight_cluster
@@ -146,6 +146,6 @@ def test_pairs_of_nodes_are_not_judged_once_fewer_than_two_can_be_lost(monkeypat
         ranks.append(answer.rank)
         return answer
 
-    monkeypatch.setattr("hvgui.lab.maintenance.can_lose.tolerance", noted_tolerance)
+    monkeypatch.setattr("hvgui.lab.maintenance.fault_tolerance.tolerance", noted_tolerance)
     assert least_to_lose(world, lambda: None, choices=choices, enough=2) == 1
     assert 0 < ranks.count(1) <= 2, "the beginning and the end of the first such time"

@@ -10,7 +10,7 @@ import pytest
 from hvgui.cli import main
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.collector import ReadingObstacle, obstacle_error
-from hvgui.real_cluster.powershell.lines import Part, QueryFailure
+from hvgui.real_cluster.powershell.protocol import Part, QueryFailure
 from hvgui.real_cluster.powershell.query_failures import remedy_for
 from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
 from tests.harness.real_cluster.checked_cluster import CheckedCluster

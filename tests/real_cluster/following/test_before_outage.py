@@ -8,7 +8,7 @@ from hvgui.lab.replay.advice import PrecautionKind, ReplayLabOrder, ReplayOutcom
 from hvgui.lab.replay.answers import what_would_have_helped, write_replay_lab
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.definition import PRACTICE_SEED, practice_record
-from hvgui.real_cluster.practice.episodes import PracticeProgram
+from hvgui.real_cluster.practice.scripted_activity import PracticeProgram
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode

@@ -19,7 +19,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.recording.anonymizing import anonymize_recording
-from hvgui.exchange.recording.happenings import JobOutcome
+from hvgui.exchange.recording.events import JobOutcome
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.lab.health.check import check_health
 from hvgui.lab.importing.inventory import import_inventory

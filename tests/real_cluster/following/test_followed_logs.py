@@ -21,7 +21,7 @@ from hvgui.lab.incidents.imported_logs import logged_account
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.recording_clock import RecordingClock
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from tests.harness.real_cluster.followed_night import VICTIM, FollowedNight

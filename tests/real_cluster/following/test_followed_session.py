@@ -9,7 +9,7 @@ from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.lab.health.check import check_health
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
-from hvgui.real_cluster.following.contact import LOST_AFTER_MS
+from hvgui.real_cluster.following.connection_timeout import LOST_AFTER_MS
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.practice.practice import SimulatedCluster

@@ -18,21 +18,21 @@ from hvgui.cluster.rules.knowledge.gaps import gap_clause, open_gaps
 from hvgui.cluster.rules.knowledge.sources import origin_of
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.reading import read_inventory
-from hvgui.exchange.recording.happenings import Change
+from hvgui.exchange.recording.events import Change
 from hvgui.exchange.recording.live_readings import (
     JobReading,
     LightReading,
     LoggedMigration,
     MeasuredLoads,
+    NoAnswerCause,
     NodeReading,
-    Silence,
     VmReading,
     VolumeReading,
 )
 from hvgui.real_cluster.following.clock import WindowClock, with_first_day
-from hvgui.real_cluster.following.completing import state_text, without_answers
 from hvgui.real_cluster.following.follower import Follower
 from hvgui.real_cluster.following.jobs import LOG_WAIT_MS
+from hvgui.real_cluster.following.last_known_values import state_text, without_answers
 from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.record_changes import changes_between
 from hvgui.real_cluster.following.stable_ids import StableIds
@@ -106,7 +106,7 @@ def changes(update):
 def test_a_silent_node_keeps_its_vms_without_loads_and_leaves_a_gap(watched):
     name, answered_ms = watched.nodes[0].name, watched.time_ms
     before = dict(watched.mirror.vms)
-    watched.node(0, silence=Silence.NO_ANSWER)
+    watched.node(0, silence=NoAnswerCause.NO_ANSWER)
     watched.vms = [vm for vm in watched.vms if vm.node != name]
     assert changes(watched.read()) == [Change.NODE_SILENT]
     update = watched.read()
@@ -136,7 +136,7 @@ def test_a_volume_without_a_state_is_a_gap(watched):
 
 @pytest.mark.parametrize("is_seen_failed", [True, False])
 def test_a_crash_is_one_failure_of_each_vm_even_if_no_reading_sees_it_failed(watched, is_seen_failed):
-    watched.node(0, state=NodeState.DOWN, silence=Silence.NO_ANSWER)
+    watched.node(0, state=NodeState.DOWN, silence=NoAnswerCause.NO_ANSWER)
     updates = []
     for state in (VmState.CRITICAL, VmState.STARTING, VmState.CRITICAL) if is_seen_failed else ():
         watched.vms = [replace(vm, state=state) if vm.id == watched.vms[0].id else vm for vm in watched.vms]
@@ -180,7 +180,7 @@ def test_jobs_that_had_ended_before_the_first_reading_are_not_told():
 
 def test_a_job_waits_for_its_silent_node_and_is_unknown_if_it_is_gone_then(watched):
     watched.read(jobs=(watched.move(),))
-    watched.node(0, silence=Silence.NO_ANSWER)
+    watched.node(0, silence=NoAnswerCause.NO_ANSWER)
     assert (watched.read(600).ended, len(watched.mirror.tasks)) == ((), 1)
     watched.node(0, silence=None)
     assert [ended.task.state for ended in watched.read().ended] == [TaskState.UNKNOWN]

@@ -12,10 +12,10 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder
-from hvgui.exchange.recording.happenings import DrainOutcome, JobOutcome
+from hvgui.exchange.recording.events import DrainOutcome, JobOutcome
 from hvgui.lab.importing.calibration import calibrated
 from hvgui.real_cluster.following import forecasts
-from hvgui.real_cluster.following.copy_course import expected_seconds
+from hvgui.real_cluster.following.migration_progress import expected_seconds
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate

@@ -20,8 +20,8 @@ from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.lab.importing.recorded import read_recording
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.powershell.lines import DiskCountersRow, Rows
 from hvgui.real_cluster.powershell.node_counters import NodeCounters
+from hvgui.real_cluster.powershell.protocol import DiskCountersRow, Rows
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.memory_and_processors import SetMemory

@@ -9,14 +9,14 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.exchange.recording.clock_history import ClockSetting
-from hvgui.exchange.recording.happenings import DrainOutcome, JobOutcome
+from hvgui.exchange.recording.events import DrainOutcome, JobOutcome
 from hvgui.exchange.recording.performance_history import recorded_series
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ClockSet
 from hvgui.exchange.recording.steady_clock import SteadyClock
 from hvgui.real_cluster.following import recording_clock
-from hvgui.real_cluster.following.printed import reading_for_programs
+from hvgui.real_cluster.following.console_output import reading_for_programs
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.practice.practice import PracticeSource, SimulatedCluster
 from hvgui.requests.nodes.pause_and_drain import DrainNode

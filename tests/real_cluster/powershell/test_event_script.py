@@ -20,10 +20,10 @@ from hvgui.cluster.records.windows_events import (
     WindowsLog,
 )
 from hvgui.cluster.results.logged_events import WindowsLevel
-from hvgui.lab.incidents.from_logs import forms
+from hvgui.lab.incidents.from_logs import event_schemas
 from hvgui.real_cluster.checking.query_checks import query_checks
 from hvgui.real_cluster.powershell.event_watch import EventWatch
-from hvgui.real_cluster.powershell.lines import Part, ScriptQuestion, decoded
+from hvgui.real_cluster.powershell.protocol import Part, ScriptQuestion, decoded
 from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 from tests.harness.inventories.collector_runs import COLLECTOR, needs_powershell
 from tests.harness.real_cluster.scripted_cluster import SCRIPT, ImitatedScript, RealScript
@@ -63,11 +63,14 @@ def test_script_asks_for_every_event_that_a_rule_needs(path) -> None:
     selections = selections_in(path.read_text(encoding="ascii"))
     windows_levels = {WindowsLevel.CRITICAL: 1, WindowsLevel.ERROR: 2, WindowsLevel.WARNING: 3}
     missing = []
-    for (provider, number), form in forms._FORMS.items():
+    for (provider, number), form in event_schemas._FORMS.items():
         # The errors of disks come with the section `errorLogs`.
-        if form.sign is forms.Sign.ROUTINE or provider == EventProvider.STORAGE.lower():
+        if form.sign is event_schemas.EventMeaning.ROUTINE or provider == EventProvider.STORAGE.lower():
             continue
-        wanted = {"Ids": number, "Levels": windows_levels.get(forms.level_of(WindowsEvent(0, 0, provider, number)))}
+        wanted = {
+            "Ids": number,
+            "Levels": windows_levels.get(event_schemas.level_of(WindowsEvent(0, 0, provider, number))),
+        }
         if not any(name == provider and wanted[key] in numbers for name, key, numbers in selections):
             missing.append((provider, number))
     assert missing == []
@@ -75,7 +78,11 @@ def test_script_asks_for_every_event_that_a_rule_needs(path) -> None:
 
 def test_scripts_and_reader_agree_on_which_messages_are_kept() -> None:
     text = COLLECTOR.read_text(encoding="ascii")
-    crashes = {number for (_, number), form in forms._FORMS.items() if form.sign is forms.Sign.GUEST_CRASHED}
+    crashes = {
+        number
+        for (_, number), form in event_schemas._FORMS.items()
+        if form.sign is event_schemas.EventMeaning.GUEST_CRASHED
+    }
     assert crashes == GUEST_CRASH_EVENTS
     assert f"$guestCrashes = {', '.join(map(str, sorted(crashes)))}\n" in text
     assert f"$longestMessage = {MAX_MESSAGE_CHARACTERS}\n" in text

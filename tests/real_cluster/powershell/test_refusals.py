@@ -7,7 +7,7 @@ from collections import Counter
 import pytest
 
 from hvgui.exchange.inventory.collector import ReadingObstacle, obstacle_error
-from hvgui.exchange.recording.live_readings import Silence
+from hvgui.exchange.recording.live_readings import NoAnswerCause
 from hvgui.exchange.recording.source import AccessRefusal
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from tests.harness.real_cluster.scripted_cluster import ScriptedCluster, small_record
@@ -73,7 +73,7 @@ def test_node_that_refuses_is_asked_nothing_while_the_others_are_followed(cluste
     let_hours_pass(cluster)
     reading = cluster.read()
     assert "HV03" not in {question.computer for _, question in cluster.asked}
-    assert [node.silence for node in reading.nodes] == [None, None, Silence.DENIED]
+    assert [node.silence for node in reading.nodes] == [None, None, NoAnswerCause.DENIED]
     assert reading.unanswered == ()
     assert len(refusals(cluster)) == 1
     assert cluster.collected == [], "The collector would sign in there too."

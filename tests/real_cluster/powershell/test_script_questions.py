@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from hvgui.real_cluster.powershell.lines import Answer, Part, QueryFailure
+from hvgui.real_cluster.powershell.protocol import Answer, Part, QueryFailure
 from hvgui.real_cluster.powershell.script_questions import ScriptQuestions
 
 MINUTE_MS = 60_000

@@ -19,10 +19,10 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.collector import CollectorStep, ReadingObstacle, obstacle_error
-from hvgui.exchange.recording.live_readings import FullReading, LightReading, MeasuredLoads, Silence
+from hvgui.exchange.recording.live_readings import FullReading, LightReading, MeasuredLoads, NoAnswerCause
 from hvgui.exchange.recording.source import Connecting, ConnectionTrouble, SourceMessage, TroubleKind
 from hvgui.real_cluster.powershell.full_reading_plan import FullReadingPlan
-from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.protocol import Part
 from hvgui.real_cluster.powershell.script_process import ScriptProcess
 from hvgui.real_cluster.powershell.source import PowerShellSource
 from hvgui.real_cluster.practice.practice import SimulatedCluster
@@ -58,7 +58,7 @@ def pauses_ms(cluster: ScriptedCluster, computer: str, part: Part) -> list[int]:
     return [later - earlier for earlier, later in pairwise(times)]
 
 
-def silences(reading: LightReading) -> list[Silence | None]:
+def silences(reading: LightReading) -> list[NoAnswerCause | None]:
     return [node.silence for node in reading.nodes]
 
 
@@ -151,7 +151,7 @@ def test_account_that_only_sees_roles_gets_them_and_is_refused_once(cluster: Scr
     cluster.start()
     cluster.pass_seconds(130)
     reading = cluster.read()
-    assert silences(reading) == [Silence.DENIED] * 3
+    assert silences(reading) == [NoAnswerCause.DENIED] * 3
     assert set(reading.vms) == {
         replace(vm, name="", heartbeat=None, started_ms=None, addresses=None) for vm in cluster.wmi.truth.vms
     }
@@ -216,7 +216,7 @@ def test_node_is_silent_while_its_answer_is_overdue_and_another_answers_for_the_
     cluster.delay_ms = lambda question: 30_000 * (question.computer in ("HV01", "practice"))
     cluster.pass_seconds(15)
     late = cluster.readings[-1]
-    assert silences(late) == [Silence.NO_ANSWER, None, None]
+    assert silences(late) == [NoAnswerCause.NO_ANSWER, None, None]
     assert {vm.name for vm in late.vms if vm.node == "HV01"} == {""}
     assert all(reading.cluster_answers for reading in cluster.readings)
     cluster.delay_ms = lambda _: 0
@@ -271,7 +271,7 @@ def test_lost_cluster_is_reported_and_comes_back(cluster: ScriptedCluster) -> No
     cluster.source.read_fully()
     cluster.pass_seconds(60)
     lost = cluster.readings[-1]
-    assert (lost.cluster_answers, lost.vms, silences(lost)) == (False, (), [Silence.NO_ANSWER] * 3)
+    assert (lost.cluster_answers, lost.vms, silences(lost)) == (False, (), [NoAnswerCause.NO_ANSWER] * 3)
     assert {(trouble.kind, trouble.is_final) for trouble in cluster.troubles} == {(TroubleKind.LOST, False)}
     assert len(cluster.collected) == 1
     del cluster.wmi.failures["HV03", ""]
@@ -338,7 +338,7 @@ def test_answers_from_before_sleep_or_a_new_clock_do_not_count(cluster: Scripted
 def test_bad_line_is_skipped_and_its_question_is_asked_again(cluster: ScriptedCluster) -> None:
     cluster.start()
     cluster.garble = lambda one, line: line[:40] + b"\n" if (one.computer, one.part) == ("HV02", Part.STATES) else line
-    assert silences(cluster.read()) == [None, Silence.NO_ANSWER, None]
+    assert silences(cluster.read()) == [None, NoAnswerCause.NO_ANSWER, None]
     sentence = "An answer from PowerShell was skipped because it isn't valid JSON."
     assert cluster.troubles == [ConnectionTrouble(TroubleKind.BAD_LINE, sentence)]
     cluster.garble = lambda _, line: line

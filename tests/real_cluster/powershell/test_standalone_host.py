@@ -12,7 +12,7 @@ from hvgui.exchange.recording.source import TroubleKind
 from hvgui.real_cluster.checking.real_check import check_connection
 from hvgui.real_cluster.following.past import import_full_reading
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.powershell.lines import Part
+from hvgui.real_cluster.powershell.protocol import Part
 from tests.harness.inventories.collector_runs import needs_powershell
 from tests.harness.inventories.one_host import desktop, server
 from tests.harness.powershell.changing_host import ChangingHost

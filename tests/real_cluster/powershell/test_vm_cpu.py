@@ -5,8 +5,8 @@ from math import isnan, nan
 import pytest
 
 from hvgui.real_cluster.powershell.assembler import cpu_share_by_summary
-from hvgui.real_cluster.powershell.lines import ProcessorRow, Rows, SummaryRow
 from hvgui.real_cluster.powershell.node_counters import NodeCounters
+from hvgui.real_cluster.powershell.protocol import ProcessorRow, Rows, SummaryRow
 
 
 def test_counters_go_by_the_name_unless_two_vms_have_it():

@@ -13,8 +13,8 @@ import pytest
 import tree_sitter
 import tree_sitter_powershell
 
-from hvgui.real_cluster.powershell.lines import Part, Rows
 from hvgui.real_cluster.powershell.node_jobs import JOB_KINDS
+from hvgui.real_cluster.powershell.protocol import Part, Rows
 from hvgui.real_cluster.powershell.watch_queries import HOST_QUERIES, WATCH_QUERIES
 from tests.harness.powershell.checker import code
 from tests.harness.real_cluster.scripted_cluster import EVERY_QUERY, QUERIES, SCRIPT

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from hvgui.cluster.values.ids import NodeId
-from hvgui.real_cluster.powershell.lines import Part, ScriptQuestion
+from hvgui.real_cluster.powershell.protocol import Part, ScriptQuestion
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm

@@ -9,7 +9,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.real_cluster.powershell.known_names import KnownNames
-from hvgui.real_cluster.powershell.lines import RoleRow, Rows, SummaryRow, VolumeRow
+from hvgui.real_cluster.powershell.protocol import RoleRow, Rows, SummaryRow, VolumeRow
 from hvgui.real_cluster.powershell.wmi_states import VmEvidence, vm_state, volume_readings
 
 ONLINE, OFFLINE, FAILED, PENDING = (RoleRow("A", "HV1", state, 0, persistent_state=True) for state in (0, 1, 2, 4))

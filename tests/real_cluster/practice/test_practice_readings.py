@@ -12,7 +12,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.recording.live_readings import LightReading, Silence
+from hvgui.exchange.recording.live_readings import LightReading, NoAnswerCause
 from hvgui.real_cluster.practice.practice import SimulatedCluster, practice_record
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -59,7 +59,7 @@ def test_crashed_node_is_silent_before_the_cluster_notices(simulated: SimulatedC
     simulated.apply(LiveMigrate(vm_named(simulated, "SQL01").id, HV02))
     simulated.apply(CrashNode(HV01))
     unnoticed, isolated, down = (read_after(simulated, seconds) for seconds in (1, 60, 400))
-    assert [each.nodes[0].silence for each in (unnoticed, isolated, down)] == [Silence.NO_ANSWER] * 3
+    assert [each.nodes[0].silence for each in (unnoticed, isolated, down)] == [NoAnswerCause.NO_ANSWER] * 3
     assert (unnoticed.nodes[0].state, states_on(unnoticed, "HV01")) == (NodeState.UP, {VmState.RUNNING})
     assert (isolated.nodes[0].state, states_on(isolated, "HV01")) == (NodeState.ISOLATED, {None})
     assert (down.nodes[0].state, states_on(down, "HV01")) == (NodeState.DOWN, set())
@@ -87,7 +87,7 @@ def test_lost_connection_tells_nothing(simulated: SimulatedCluster) -> None:
     simulated.lose_connection()
     reading = read_after(simulated, 5)
     assert (reading.cluster_answers, reading.vms, reading.volumes, reading.witness_is_online) == (False, (), (), None)
-    assert {(node.state, node.silence) for node in reading.nodes} == {(None, Silence.NO_ANSWER)}
+    assert {(node.state, node.silence) for node in reading.nodes} == {(None, NoAnswerCause.NO_ANSWER)}
     simulated.reconnect()
     assert simulated.light_reading().cluster_answers
 

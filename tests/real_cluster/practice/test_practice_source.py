@@ -15,8 +15,8 @@ from hvgui.exchange.recording.live_readings import FullReading, LightReading, Lo
 from hvgui.exchange.recording.source import SourceMessage
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.real_cluster.practice.definition import PRACTICE_SEED
-from hvgui.real_cluster.practice.episodes import PracticeProgram
 from hvgui.real_cluster.practice.practice import PracticeSource, SimulatedCluster, practice_record
+from hvgui.real_cluster.practice.scripted_activity import PracticeProgram
 from hvgui.real_cluster.practice.simulated_cluster import DEFAULT_START_MS
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode

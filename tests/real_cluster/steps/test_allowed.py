@@ -15,7 +15,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.exchange.runbook.plan import RunbookStep
 from hvgui.real_cluster.steps.allowed import objections, objections_to_step, why_not_together
-from hvgui.real_cluster.steps.outdating import ForecastBasis
+from hvgui.real_cluster.steps.stale_forecasts import ForecastBasis
 from hvgui.requests.migration.live_migration import CancelMigration
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.storage.disks import AddDisks

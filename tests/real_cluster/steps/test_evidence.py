@@ -14,13 +14,13 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
-from hvgui.exchange.recording.earlier_goals import upgrade_step
+from hvgui.exchange.recording.legacy_step_goals import upgrade_step
 from hvgui.exchange.recording.live_readings import (
     JobReading,
     LightReading,
     MeasuredLoads,
+    NoAnswerCause,
     NodeReading,
-    Silence,
     VmReading,
 )
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
@@ -45,7 +45,7 @@ DRAIN, RESUME = StepGoal(Kind.DRAIN, "Node1"), StepGoal(Kind.RESUME, "Node1")
 ADD_DISK = StepGoal(Kind.ADD_DISK, "Node1", ID, paths=("c:\\volume1\\copy\\DATA.vhdx",))
 SETTINGS = imported_settings(Cluster(small_record()), VM, is_started=True)
 IMPORT = StepGoal(Kind.IMPORT, "Node1", name="Copy ", paths=("c:\\VOLUME1\\copy",), settings=SETTINGS)
-SILENT, DOWN, PAUSED = {"silence": Silence.NO_ANSWER}, {"state": NodeState.DOWN}, {"state": NodeState.PAUSED}
+SILENT, DOWN, PAUSED = {"silence": NoAnswerCause.NO_ANSWER}, {"state": NodeState.DOWN}, {"state": NodeState.PAUSED}
 MOVED = {"node": "NODE2"}
 
 

@@ -4,7 +4,7 @@ import pytest
 
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.recording.earlier_goals import upgrade_step
+from hvgui.exchange.recording.legacy_step_goals import upgrade_step
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
 from hvgui.exchange.recording.step_records import SentStep, StepGoal
 from hvgui.exchange.recording.step_records import StepCause as Cause

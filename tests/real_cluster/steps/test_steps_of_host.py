@@ -15,7 +15,7 @@ from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from hvgui.real_cluster.steps.self_test.course import import_of
+from hvgui.real_cluster.steps.self_test.planned_steps import import_of
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory

@@ -14,7 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import Reason, ReasonCode
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.physics.guest_load import Curves, Use
-from hvgui.lab.maintenance.can_lose import tolerance
+from hvgui.lab.maintenance.fault_tolerance import tolerance
 from hvgui.lab.what_if.trial import remaining_capacity
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.failover_rules.usual_peak import hourly

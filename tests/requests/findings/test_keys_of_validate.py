@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.requests.findings.join import _GENERAL_FINDERS, Finder
+from hvgui.requests.findings.request_warnings import _GENERAL_FINDERS, Finder
 from tests.harness.clusters.validation_faults import FAULTS, healthy_record
 
 _PREFIX = "validate:"

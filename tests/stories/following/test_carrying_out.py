@@ -23,13 +23,13 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.exchange.runbook.plan import code_of
 from hvgui.gui.details.current_status import status_of
-from hvgui.gui.details.line_jobs import LineJobs
+from hvgui.gui.details.status_line_jobs import StatusLineJobs
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import node_ref, vm_ref
-from hvgui.gui.shell.following.allowing import AllowChanges
+from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.shell.following.controls import FollowingControls
 from hvgui.gui.shell.following.steps_window import StepsWindow
@@ -422,7 +422,7 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
     admin.sees_answer_in_notice(dialog)
     with monkeypatch.context() as patch:
-        patch.setattr(LineJobs, "kept", lambda _: [])  # A new window has no job of it.
+        patch.setattr(StatusLineJobs, "kept", lambda _: [])  # A new window has no job of it.
         FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
     assert followed.window.notice.text.startswith("Sent: Drain HV01.")
     dialog.buttons.stop.click()

@@ -11,7 +11,7 @@ from hvgui.gui.features.health.page import HealthPage
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.window import SettingsWindow
-from hvgui.gui.shell.following.allowing import AllowChanges
+from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.requests.vms.settings import SetDvdDrive

@@ -32,7 +32,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.following import connect_dialog, connecting, rehearsing
 from hvgui.gui.shell.following.connect_dialog import ConnectPage
-from hvgui.gui.shell.following.notifications import News, Notifier
+from hvgui.gui.shell.following.notifications import NotificationFilter, Notifier
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.recent_labs import recent_clusters
 from hvgui.gui.style.plain_text import without_mnemonic
@@ -83,7 +83,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     qtbot: QtBot, follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Health looks on its own thread, so whether it sees the silence is a matter of chance.
-    monkeypatch.setattr(News, "of_findings", lambda *_: "")
+    monkeypatch.setattr(NotificationFilter, "of_findings", lambda *_: "")
     followed = follow(record)
     followed.window.resize(1280, 800)
     first, *_, last = _names(followed)
@@ -171,7 +171,7 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
     follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     notify = Notifier.notify
-    monkeypatch.setattr(News, "of_findings", lambda *_: "")
+    monkeypatch.setattr(NotificationFilter, "of_findings", lambda *_: "")
     monkeypatch.setattr(QSystemTrayIcon, "isSystemTrayAvailable", lambda: False)
     followed = follow(record)
     monkeypatch.setattr(Notifier, "notify", notify)
@@ -195,7 +195,7 @@ def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_
 
     notice.dismiss()
     (notifier,) = followed.controls.findChildren(Notifier)
-    monkeypatch.setattr(News, "of_findings", lambda _, found, _ns: "It doesn't answer." if found else "")
+    monkeypatch.setattr(NotificationFilter, "of_findings", lambda _, found, _ns: "It doesn't answer." if found else "")
     silence = SimpleNamespace(key="silence", severity=HealthSeverity.CRITICAL)
     for findings in ([silence], []):
         notifier._look_for_findings(SimpleNamespace(open_findings=findings))

@@ -14,7 +14,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.exchange.building.lab_plan import ARTICLE
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.shell import other_window
+from hvgui.gui.shell import new_instance
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -90,7 +90,7 @@ def test_each_way_asks_and_offers_a_new_window(
     qtbot: QtBot, followed: FollowedWindow, lab: Path, monkeypatch: pytest.MonkeyPatch, way: str
 ) -> None:
     started: list[str] = []
-    monkeypatch.setattr(other_window, "start_window", lambda what, _speed: not started.append(what))
+    monkeypatch.setattr(new_instance, "start_window", lambda what, _speed: not started.append(what))
     WAYS[way](followed.window, lab)
     qtbot.keyClick(_question(followed.window), Qt.Key.Key_Escape)
     _assert_still_recorded(followed)

@@ -9,7 +9,7 @@ from hvgui.gui.features.balancing.balance.load_graphs import draw_spread
 from hvgui.gui.features.network.map_tab import NetworkMap
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
-from hvgui.gui.space.reach import volume_reach
+from hvgui.gui.space.storage_paths import volume_reach
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.verdicts.assessment import assess
 from tests.harness.engine.pool_labs import pool_record

@@ -12,7 +12,7 @@ from PySide6.QtWidgets import QApplication
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.marks import MARK
+from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.experiment.tracks import LINK_SPEEDS, MEMORY_WRITES

@@ -19,10 +19,10 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import format_time_of_day
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
-from hvgui.exchange.building.fitting import with_roomy_volumes
+from hvgui.exchange.building.default_sizes import with_roomy_volumes
 from hvgui.exchange.building.lab_plan import LabPlan, VmGroup
 from hvgui.exchange.building.new_lab import build_lab_cluster
-from hvgui.gui.commands.opens import built
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.history.timeline import TimelineStrip
 from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from hvgui.gui.features.new_lab.create_lab.proposals import FIRST_PLAN, TEST_LAB_PLAN

@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.results.capacity import CapacityQuestion
-from hvgui.cluster.values.marks import MARK
+from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.gui.details.list_counts import counts_text
 from hvgui.gui.features.capacity.options_table import _room_text
 from hvgui.gui.features.capacity.page_answer import page_answer

@@ -15,7 +15,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy, ReadClusterPage
+from hvgui.gui.features.new_lab.import_cluster import ChangesPage, InventorySource, ReadClusterPage
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.form_dialog import FormDialog
 from tests.harness.clusters.small_cluster import small_record
@@ -101,7 +101,7 @@ def test_dialog_shows_the_command_and_accepts_a_file_without_powershell(
     page = ReadClusterPage()
     dialog = FormDialog(page, None)
     dialog.show()
-    assert page.source.value is ReadBy.FILE
+    assert page.source.value is InventorySource.FILE
     page.cluster.value = "OFFICE"
     assert page.copy_line.commands.endswith("-File Collect-HvguiInventory.ps1 -Cluster OFFICE")
     page.sample.value, page.history.value = 300, False

@@ -8,7 +8,7 @@ import pytest
 from PySide6.QtWidgets import QApplication, QListWidget, QPushButton
 from pytestqt.qtbot import QtBot
 
-from hvgui.gui.features.new_lab.import_cluster import ReadBy
+from hvgui.gui.features.new_lab.import_cluster import InventorySource
 from hvgui.gui.shell.application import Application
 from tests.harness.window.user_actions import cluster_of, main_button, press, run_command, visible_page
 
@@ -32,7 +32,7 @@ def test_sample_opens_with_its_findings_and_its_files_can_be_saved(
 
     run_command(app, "file.read-cluster")
     page = visible_page(app, "read cluster")
-    page["source"].value = ReadBy.FILE
+    page["source"].value = InventorySource.FILE
     page.copy_examples(str(tmp_path))
     assert page["inventory file"].value == tmp_path / "inherited-september.json"
     assert "were saved in" in page.answer.text

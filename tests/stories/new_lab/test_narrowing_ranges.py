@@ -23,10 +23,10 @@ from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.waiting import slowed_text
+from hvgui.gui.jobs.storage_contention import slowed_text
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.widgets.forms.quantity_field import QuantityField
-from hvgui.gui.widgets.guess_line import GuessLine
+from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.request_cases.disk_cases import Grove
 from tests.harness.window.live_dialogs import assert_in_view, chart_of, right_click
@@ -239,7 +239,7 @@ def test_comparison_of_storage_is_rough_too_and_names_its_estimate(qtbot, furnis
 @pytest.mark.thorough
 def test_followed_cluster_says_how_a_range_gets_narrower(follow, tmp_path):
     window = follow(Grove(tmp_path).cluster.record()).app.window
-    line = GuessLine(window.context, window)
+    line = UncertaintyNote(window.context, window)
     measurable = (Guess.STORAGE_SPEED, Guess.EARLIER_COPIES, Guess.MIGRATION_SPEED, Guess.ODX)
     without_question = (Guess.FILE_SIZE, Guess.OWN_RECORD, Guess.TIMED_JOBS, Guess.TIMED_IMPORTS)
     for guess in Guess:

@@ -15,7 +15,7 @@ from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange
 from hvgui.exchange.inventory.reading import read_inventory
-from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy
+from hvgui.gui.features.new_lab.import_cluster import ChangesPage, InventorySource
 from hvgui.gui.features.new_lab.readings_dialog import ReadingsPage
 from hvgui.gui.model import question_thread
 from hvgui.gui.model.looks.any_object import look_of
@@ -40,7 +40,7 @@ def test_december_is_kept_as_a_reading_undone_and_added_again(
     assert [drive.state for drive in drives if drive.rating is not Rating.GOOD] == ["Predictive Failure"]
     run_command(app, "file.read-again")
     page = visible_page(app, "read cluster")
-    page["source"].value, page["inventory file"].value = ReadBy.FILE, INVENTORIES / "december.json"
+    page["source"].value, page["inventory file"].value = InventorySource.FILE, INVENTORIES / "december.json"
     press(qtbot, page.window())
     qtbot.waitUntil(lambda: bool(app.window.findChildren(ChangesPage)))
     changes = visible_widget(app, ChangesPage)

@@ -21,7 +21,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.details.properties import _processor_model, properties
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.past_migrations_dialog import AccuracyChart
-from hvgui.gui.features.nodes.maintenance.remembered import remember_choices, remembered_choices
+from hvgui.gui.features.nodes.maintenance.saved_choices import remember_choices, remembered_choices
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.week_picture import WeekPicture
 from hvgui.gui.model.labels.failover import failover_rows

@@ -10,8 +10,8 @@ from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.rules.knowledge.facts import unread_names
-from hvgui.exchange.inventory.accounting.gap_search import OPTIONAL_PROPERTIES
 from hvgui.exchange.inventory.format.properties import properties as inventory_properties
+from hvgui.exchange.inventory.gaps_and_faults.gap_search import OPTIONAL_PROPERTIES
 from hvgui.gui.details.properties import properties
 from hvgui.gui.details.unread_rows import FACTS_OF_ROWS
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm
@@ -19,7 +19,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.space.volume_chooser import VolumeChooser
 from hvgui.lab.running.session import Session
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     ENTERABLE,
     is_assumed,
 )

@@ -11,7 +11,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
-from hvgui.gui.features.nodes.maintenance.remembered import remember_choices, remembered_choices
+from hvgui.gui.features.nodes.maintenance.saved_choices import remember_choices, remembered_choices
 from hvgui.gui.features.nodes.night_comparison import LastNightComparison
 from hvgui.gui.shell.application import Application
 from tests.harness.clusters.small_cluster import small_record

@@ -1,4 +1,4 @@
-"""The Plan maintenance window: choices, a forecast that is never stale, ways out, files, and the rehearsal."""
+"""The Plan maintenance window: choices, a forecast that is never stale, alternatives, files, and the rehearsal."""
 
 from __future__ import annotations
 
@@ -16,7 +16,13 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceChoices, MaintenanceForecast, Stage, WayOut
+from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
+    FindingKind,
+    MaintenanceChoices,
+    MaintenanceForecast,
+    Stage,
+)
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -88,7 +94,7 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert window.sheet.picture.isVisible(), "it isn't blank before the first forecast"
     window.form.moves_back.value, window.form.install.value = False, 300.0
     first = _forecast(qtbot, window)
-    window.apply_way_out(WayOut("Use 4", replace(first.choices, simultaneous_migrations=4)))
+    window.apply_way_out(Alternative("Use 4", replace(first.choices, simultaneous_migrations=4)))
     assert _is_withheld(window)
     forecast = _forecast(qtbot, window)
     assert window.answer.brief.figures_text.startswith(f"{forecast.clock(forecast.night.end_ns)} end, ")
@@ -260,7 +266,7 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     usual = form.read()
     assert (usual.protected_tags, usual.protected_vms) == (("a&b",), (0,))
     window.page.plan()
-    way = WayOut("Try a&b", replace(usual, simultaneous_migrations=4, stays_down=(NodeId(1),), moves_back=False))
+    way = Alternative("Try a&b", replace(usual, simultaneous_migrations=4, stays_down=(NodeId(1),), moves_back=False))
     window.apply_way_out(way)
     assert form.read() == way.choices
     assert window.sheet.back.text() == "Take back: Simulate the failure"
@@ -373,7 +379,7 @@ def test_rehearsal_that_stops_a_vm_as_planned_tells_that_in_the_second_line(qtbo
 def test_findings_keep_their_places_under_the_pointer(qtbot: QtBot) -> None:
     findings = RemarkList("What to know", "findings")
     qtbot.addWidget(findings)
-    way = WayOut("Leave out a&b", MaintenanceChoices())
+    way = Alternative("Leave out a&b", MaintenanceChoices())
     note, worse = RemarkLine(1, Rating.WARNING, "note", (way,)), RemarkLine(2, Rating.BAD, "worse")
     findings.show_lines([note], is_new=True)
     findings.setAttribute(Qt.WidgetAttribute.WA_UnderMouse)

@@ -12,7 +12,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.shell import other_window
+from hvgui.gui.shell import new_instance
 from hvgui.gui.shell.application import Application
 from hvgui.gui.style.settings import recent_files
 from hvgui.lab.running.session import Session
@@ -76,7 +76,7 @@ def test_followed_host_keeps_its_window_and_gets_no_step(
     qtbot: QtBot, follow: Callable[..., FollowedWindow], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     started: list[str] = []
-    monkeypatch.setattr(other_window, "start_window", lambda what, _speed: not started.append(what))
+    monkeypatch.setattr(new_instance, "start_window", lambda what, _speed: not started.append(what))
     followed = follow(host_record(server()))
     assert followed.cluster.is_standalone
     assert followed.window.registry.actions[TRY].text() == "Try it as a cluster..."

@@ -12,7 +12,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.guests import guest_disks, is_linux
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.commands.opens import built
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.storage.disks.add_disk.dialog import AddDiskDialog, add_disk_dialog
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskEntry, DiskSource
 from hvgui.gui.features.storage.disks.add_disk.job import draft_of

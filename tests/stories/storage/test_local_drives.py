@@ -14,9 +14,9 @@ from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.space.folder_field import FolderField
 from hvgui.gui.space.space_parts import SpacePartKind
 from hvgui.gui.space.volume_chooser import VolumeChooser
-from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.gui.widgets.request_form import RequestForm
 from hvgui.gui.widgets.source_tag import SourceTag
+from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
 from tests.harness.inventories.places_with_space import inventory_with, lab_from
 from tests.harness.window.live_dialogs import chart_of
 from tests.harness.window.user_actions import (
@@ -152,7 +152,7 @@ def test_new_disk_only_leaves_a_shared_volume_by_itself(qtbot, furnished, tmp_pa
 def test_earlier_copy_on_a_drive_narrows_the_time_of_add_disk(qtbot, furnished, tmp_path):
     app = furnished(lab_from(inventory_with("drive", 800 * GIB), tmp_path).world.cluster.record())
     dialog = add_fixed_disk(app, 100 * GIB)
-    line = dialog.findChild(GuessLine)
+    line = dialog.findChild(UncertaintyNote)
     qtbot.waitUntil(lambda: line.time_range is not None and line.time_range.size_bytes >= 100 * GIB)
     assert line.time_range.is_too_wide
     assert line.link.isVisibleTo(line)

@@ -23,7 +23,7 @@ from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.tree_text import cell_icon, in_place_of_state
 from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime
-from hvgui.gui.widgets.guess_line import GuessLine
+from hvgui.gui.widgets.uncertainty_note import UncertaintyNote
 from hvgui.requests.checks.volume_choice import volume_options
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
@@ -266,7 +266,7 @@ def test_followed_volume_has_measured_traffic_and_no_latency(qtbot, follow):
     dialog.form["vms to move"].value = dialog.form["vms to move"].value[-1:]
     user.reads(lambda: dialog.answer.text, " move to ")
     assert dialog.answer.brief.figures[0].rating is Rating.UNKNOWN
-    explanation = " ".join(label.text() for label in dialog.findChild(GuessLine).findChildren(QLabel))
+    explanation = " ".join(label.text() for label in dialog.findChild(UncertaintyNote).findChildren(QLabel))
     assert re.search(r"may take .+ to .+ min", explanation)
     assert "Move-VMStorage" in dialog.buttons.powershell.commands
     dialog.close()

@@ -21,7 +21,7 @@ from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.tables.record_table import RecordTable
-from hvgui.gui.widgets.error_cover import ErrorCover
+from hvgui.gui.widgets.error_overlay import ErrorOverlay
 from hvgui.requests.storage.disks import AddDisks, NewDisk
 from tests.harness.window.user_actions import cluster_of, run_command, select_object, visible_widget
 from tests.harness.window.walked_labs import MadeUpLab
@@ -46,8 +46,8 @@ def _play(qtbot: QtBot, app: Application, seconds: int = 3) -> None:
         app.errors.report()
 
 
-def _covers(holder: QWidget) -> list[ErrorCover]:
-    return [cover for cover in holder.findChildren(ErrorCover) if cover.isVisible()]
+def _covers(holder: QWidget) -> list[ErrorOverlay]:
+    return [cover for cover in holder.findChildren(ErrorOverlay) if cover.isVisible()]
 
 
 def _break(monkeypatch: pytest.MonkeyPatch, kind: object, method: str) -> list[object]:

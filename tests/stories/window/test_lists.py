@@ -6,7 +6,7 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QMenu
 
-from hvgui.cluster.values.marks import with_short_marks
+from hvgui.cluster.values.assumed_marker import with_short_marks
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.model.objects import Kind, Ref, exists

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.capacity import CapacityQuestion
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.marks import MARK
+from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.exchange.reports.capacity_report import capacity_html

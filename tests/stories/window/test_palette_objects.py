@@ -14,7 +14,7 @@ from shiboken6 import isValid
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage_pool import DriveState
 from hvgui.cluster.values.ids import NodeId
-from hvgui.gui.commands.opens import finish_assemblies
+from hvgui.gui.commands.lazy_dialogs import finish_assemblies
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.command_palette import CommandPalette, entries

@@ -16,7 +16,7 @@ from hvgui.gui.features.vms import vmconnect
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell import elevation, start_page
 from hvgui.gui.shell.following import connecting
-from hvgui.gui.shell.following.allowing import AllowChanges
+from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.shell.opening import THIS_COMPUTER, WhatToOpen
 from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.question import QuestionDialog

@@ -1,7 +1,8 @@
 """All checks of Health, by subject and by the kind of their findings.
 
-From them follow the doubt on a verdict (`gaps.py`, `fault_doubts.py`), the questions that a finding names, the
-warnings of requests (`requests/findings/join.py`), the lists Checked and Not checked, and the list in the guide.
+From them follow the doubt on a verdict (`gaps.py`, `unmodeled_faults.py`), the questions that a finding names, the
+warnings of requests (`requests/findings/request_warnings.py`), the lists Checked and Not checked, and the list in the
+guide.
 """
 
 from __future__ import annotations

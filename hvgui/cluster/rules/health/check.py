@@ -70,7 +70,7 @@ def logged_lines(_: Cluster, fault: ReportedFault) -> list[str]:
     return fault.state.splitlines()
 
 
-class Each(enum.Enum):
+class FindingScope(enum.Enum):
     """What gets a finding of its own: each fault, each node, each part such as a service, or the whole cluster."""
 
     FAULT = enum.auto()
@@ -100,7 +100,7 @@ class FaultRule(NamedTuple):
     consequence: str
     advice: str
     urgency: Urgency = Urgency.NOW
-    each: Each = Each.CLUSTER
+    each: FindingScope = FindingScope.CLUSTER
     severity: HealthSeverity | Callable[[Cluster, ReportedFault], HealthSeverity] = HealthSeverity.WARNING
     """A finding has the worst of its faults."""
     value: Callable[[Sequence[ReportedFault]], str] | None = None

@@ -6,8 +6,8 @@ from hvgui.cluster.records.gaps import BadState, Topic
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.effects import RequestAction
 from hvgui.cluster.rules.health.check import (
-    Each,
     FaultRule,
+    FindingScope,
     HealthCheck,
     always,
     cluster_check,
@@ -38,7 +38,7 @@ CHECKS = (
                 "It was {fault.state} when the {cluster} was read. Replication stops, at the latest when a VM moves.",
                 "Bring the role online in Failover Cluster Manager. If that fails, check its computer account.",
                 Urgency.SOON,
-                Each.FAULT,
+                FindingScope.FAULT,
                 applies=always,
                 concerns=lambda _, __, effect: any(vm.protection.replication is not None for vm in effect.vms),
             ),

@@ -16,7 +16,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.storage import DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES, Profile
-from hvgui.cluster.rules.knowledge.corrections import with_node_memory, with_vm_size
+from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory, with_vm_size
 from hvgui.cluster.rules.knowledge.sources import inputs_of, note_new_assumption, origin_of
 from hvgui.cluster.rules.release_change import with_calibration
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId

@@ -37,7 +37,7 @@ def find_deciding_gap(gaps: Iterable[FactGap], topics: Collection[Topic]) -> Fac
     return next((gap for gap in gaps if gap.topic in topics), None)
 
 
-class NightDoubt(NamedTuple):
+class UnreadMaintenanceFact(NamedTuple):
     """The unread fact that Capacity and Health name beside a patch night."""
 
     gap: FactGap
@@ -45,11 +45,11 @@ class NightDoubt(NamedTuple):
     """Whether the duration is calculated from it. Otherwise it's only a caveat."""
 
 
-def find_night_doubt(gaps: Sequence[FactGap]) -> NightDoubt | None:
+def find_night_doubt(gaps: Sequence[FactGap]) -> UnreadMaintenanceFact | None:
     """Return the gap that matters most to a patch night, of those that matter to drains. None: there is none."""
     if deciding := find_deciding_gap(gaps, DECIDE_NIGHT):
-        return NightDoubt(deciding, hides_time=True)
-    return NightDoubt(gaps[0], hides_time=False) if gaps else None
+        return UnreadMaintenanceFact(deciding, hides_time=True)
+    return UnreadMaintenanceFact(gaps[0], hides_time=False) if gaps else None
 
 
 def are_processors_known(cluster: Cluster, gaps: Collection[FactGap]) -> bool:

@@ -23,9 +23,9 @@ from hvgui.cluster.records.gaps import FactGap, OptionalSetting, RecordFact, Top
 from hvgui.cluster.records.sources import SIZED_FOR_TABLE, Input, Origin, Source
 from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.details import detail_source, disk_size_source
 from hvgui.cluster.rules.knowledge.gap_index import open_gap_of, topic_source
 from hvgui.cluster.rules.knowledge.gap_topics import TOPICS
+from hvgui.cluster.rules.knowledge.record_fact_sources import detail_source, disk_size_source
 from hvgui.cluster.rules.knowledge.sources import (
     Subject,
     has_input,

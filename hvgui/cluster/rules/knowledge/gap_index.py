@@ -14,15 +14,15 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Source
 from hvgui.cluster.records.storage import VirtualDisk, Volume
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.earlier_records import TOPIC_OF_CHECK, gaps_of_checks
 from hvgui.cluster.rules.knowledge.gap_topics import (
     DOUBTS_ABOUT_FAULTS,
     TOLD_BY_CLUSTER,
     TOLD_BY_TABLES,
     TOPICS,
-    About,
+    GapScope,
 )
 from hvgui.cluster.rules.knowledge.gaps import DERIVED_TOPICS, derived_gaps, open_part, recorded_gaps
+from hvgui.cluster.rules.knowledge.legacy_records import TOPIC_OF_CHECK, gaps_of_checks
 from hvgui.cluster.rules.knowledge.sources import is_made_in_lab, origin_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -161,7 +161,7 @@ def _rank(gap: FactGap) -> int:
 
 def _is_of_vm(record: object, topic: Topic) -> TypeGuard[VirtualMachine]:
     """Return whether the question is about a VM itself, and not about its node or its volumes."""
-    return isinstance(record, VirtualMachine) and (topic is Topic.NODE or TOPICS[topic].about is About.VMS)
+    return isinstance(record, VirtualMachine) and (topic is Topic.NODE or TOPICS[topic].about is GapScope.VMS)
 
 
 def _stands_for(gap: FactGap, topic: Topic) -> bool:
@@ -170,34 +170,34 @@ def _stands_for(gap: FactGap, topic: Topic) -> bool:
         return gap.topic is topic
     about = TOPICS[topic].about
     if gap.topic is Topic.SETUP:
-        return topic not in TOLD_BY_TABLES and (about is About.VMS or topic in TOPIC_OF_CHECK.values())
+        return topic not in TOLD_BY_TABLES and (about is GapScope.VMS or topic in TOPIC_OF_CHECK.values())
     if gap.topic is Topic.VOLUMES:
-        return about is About.VOLUMES
+        return about is GapScope.VOLUMES
     if gap.topic is Topic.NETWORKS or topic in TOLD_BY_CLUSTER:
         return topic is Topic.NETWORK_STATES
     if gap.topic is Topic.NODE:
-        return about is About.NODES or (about is About.VMS and bool(gap.vms))
+        return about is GapScope.NODES or (about is GapScope.VMS and bool(gap.vms))
     # A poll has found these VMs, and no full reading has got to them yet.
     is_of_new_vms = gap.topic is Topic.VM_DISKS and gap.cause is GapCause.UNANSWERED
-    return is_of_new_vms and about is About.VMS
+    return is_of_new_vms and about is GapScope.VMS
 
 
 def _parts_for(cluster: Cluster, entry: _IndexedGap, topic: Topic, record: object) -> list[FactGap]:
     """Return the gap as far as it concerns an object, whether it's still open or not."""
     gap = entry.gap
     about = TOPICS[topic].about
-    if _is_of_vm(record, topic) and (about is About.VMS or entry.vms):
+    if _is_of_vm(record, topic) and (about is GapScope.VMS or entry.vms):
         # If such a gap has nodes, they are the reason why the VM wasn't read.
         is_concerned = entry.is_whole or record.id in entry.vms
         return [replace(gap, vms=(record.id,))] if is_concerned else []
-    if isinstance(record, Node) and about is About.VMS and not entry.is_whole:
+    if isinstance(record, Node) and about is GapScope.VMS and not entry.is_whole:
         return [replace(gap, vms=(vm,)) for vm in cluster.vms_on(record.id) if vm in entry.vms]
     volumes = _volumes_of(record)
-    if volumes is not None and (about is About.VOLUMES or entry.volumes):
+    if volumes is not None and (about is GapScope.VOLUMES or entry.volumes):
         concerned = (volume for volume in volumes if not entry.volumes or volume in entry.volumes)
         return [replace(gap, volumes=(volume,)) for volume in concerned]
     node = _node_of(record)
-    if node is not None and (about is About.NODES or entry.nodes):
+    if node is not None and (about is GapScope.NODES or entry.nodes):
         is_concerned = entry.is_whole or node in entry.nodes
         return [replace(gap, nodes=(node,), vms=())] if is_concerned else []
     return [gap]
@@ -229,10 +229,10 @@ def _is_open(cluster: Cluster, part: FactGap, topic: Topic) -> bool:
     if part.topic is topic:
         return open_part(cluster, part) is not None
     about = TOPICS[topic].about
-    if about is About.VMS and part.vms:
+    if about is GapScope.VMS and part.vms:
         part = replace(part, nodes=())
     what = TOPICS[topic].entered_as
-    if about is About.NODES and what is not None and part.cause is not GapCause.UNANSWERED:
+    if about is GapScope.NODES and what is not None and part.cause is not GapCause.UNANSWERED:
         origins = (origin_of(cluster, what, cluster.nodes[node]) for node in part.nodes if node in cluster.nodes)
         if part.nodes and all(origin is not None and origin.source is Source.READ for origin in origins):
             return False

@@ -9,7 +9,7 @@ from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, Question, Topic
 from hvgui.cluster.records.sources import Input
 
 
-class About(enum.Enum):
+class GapScope(enum.Enum):
     """The objects that a gap can name."""
 
     CLUSTER = enum.auto()
@@ -21,7 +21,7 @@ class About(enum.Enum):
 class TopicRules(NamedTuple):
     """What follows from the topic of a gap."""
 
-    about: About
+    about: GapScope
     questions: tuple[Question, ...]
     """The questions whose simulation uses the fact. `gaps.QUESTIONS` adds those of the health checks that need it."""
     fact: str
@@ -37,7 +37,7 @@ _DRAIN = (Question.DRAIN,)
 _QUORUM = (Question.QUORUM,)
 _SPACE = (Question.SPACE,)
 _STORED = (*_MOVES, Question.STORAGE)
-_CLUSTER, _NODES, _VMS, _VOLUMES = About
+_CLUSTER, _NODES, _VMS, _VOLUMES = GapScope
 _CORRECT = "correct it in a lab"
 _SET_QUORUM = "enter the witness under Configure Cluster Quorum Settings"
 

@@ -31,11 +31,16 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import ReadFault, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS
-from hvgui.cluster.rules.knowledge.barriers import cure_of, remote_target
-from hvgui.cluster.rules.knowledge.earlier_gaps import earlier_gaps, has_noted_question, with_coded_doubt
-from hvgui.cluster.rules.knowledge.fault_doubts import FAULT_TOPICS, SHARE_INSIDE, node_fault_doubts, vm_fault_doubts
-from hvgui.cluster.rules.knowledge.gap_topics import DECIDE_STARTS, TOPICS, About
+from hvgui.cluster.rules.knowledge.access_barriers import cure_of, remote_target
+from hvgui.cluster.rules.knowledge.gap_topics import DECIDE_STARTS, TOPICS, GapScope
+from hvgui.cluster.rules.knowledge.legacy_gaps import earlier_gaps, has_noted_question, with_coded_doubt
 from hvgui.cluster.rules.knowledge.sources import ENTERED, SIZES, Subject, has_input, is_tried, origin_of
+from hvgui.cluster.rules.knowledge.unmodeled_faults import (
+    FAULT_TOPICS,
+    SHARE_INSIDE,
+    node_fault_doubts,
+    vm_fault_doubts,
+)
 from hvgui.cluster.rules.numa import numa_gap
 from hvgui.cluster.rules.quorum import is_pair_without_witness, is_witness_on_any_node
 from hvgui.cluster.rules.storage.node_drives import with_present_drives
@@ -73,7 +78,11 @@ DERIVED_TOPICS = frozenset((*_NOTED_TOPICS, *FAULT_TOPICS, Topic.NUMA, Topic.POO
 """The topics that can have gaps beside the recorded ones."""
 _FAULTS_OF_SINGLE_VMS = (Topic.VM_FAULT, Topic.UNSHARED_DISKS, Topic.MISSING_PARENTS, Topic.UNMATCHED_TPMS)
 _FREE_MEMORY_TOPICS = (Topic.NODE, Topic.NODE_MEMORY, Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY)
-_WHOLE_KIND_PHRASES = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
+_WHOLE_KIND_PHRASES = {
+    GapScope.NODES: " of the nodes",
+    GapScope.VMS: " of the VMs",
+    GapScope.VOLUMES: " of the volumes",
+}
 _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
     Topic.MISSING_PARENTS: "Restore the parent disk, and read the {cluster} again.",
@@ -165,7 +174,7 @@ def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
     for gap in (*cluster.gaps.gaps, *noted):
         if gap.topic not in topics or gap.cause in (GapCause.NOT_ASKED, GapCause.UNANSWERED):
             continue
-        if TOPICS[gap.topic].about is About.NODES:
+        if TOPICS[gap.topic].about is GapScope.NODES:
             if node not in gap.nodes:
                 continue
             part = replace(gap, nodes=(node,))
@@ -400,7 +409,7 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
         fact = cluster.wording(fact, on_host="a part of the host")
     if names:
         return f"{fact} of {names}"
-    if rules.about is About.NODES and cluster.is_standalone:
+    if rules.about is GapScope.NODES and cluster.is_standalone:
         return f"{fact} of the host"
     return fact + _WHOLE_KIND_PHRASES.get(rules.about, "")
 
@@ -449,7 +458,7 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
     if gap.cause is GapCause.UNCLEAR and gap.topic is Topic.PROCESSOR_MODELS:
         read = "Try a migration with Compare-VM"
     entry = TOPICS[gap.topic].entry
-    can_be_entered = bool(gap.nodes or gap.vms or gap.volumes) or TOPICS[gap.topic].about is About.CLUSTER
+    can_be_entered = bool(gap.nodes or gap.vms or gap.volumes) or TOPICS[gap.topic].about is GapScope.CLUSTER
     return f"{read}, or {entry}." if entry and can_be_entered else f"{read}."
 
 

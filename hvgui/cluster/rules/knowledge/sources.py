@@ -21,7 +21,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES, Profile
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA, default_host_reserve_bytes
-from hvgui.cluster.rules.knowledge.earlier_records import may_have_assumed_size
+from hvgui.cluster.rules.knowledge.legacy_records import may_have_assumed_size
 from hvgui.cluster.values.ids import VmId
 
 Subject = VirtualMachine | Node | Link | Volume | San | Profile

@@ -1,8 +1,8 @@
 """The one table of the values that an import gives to what it didn't read.
 
 The engine needs a number for everything, but no view may show one of these as a fact. The test of the two worlds
-replaces them, and looks for what changes without the mark of `values/marks.py`. So read them where they are used,
-and never copy one into a constant.
+replaces them, and looks for what changes without the mark of `values/assumed_marker.py`. So read them where they are
+used, and never copy one into a constant.
 """
 
 from __future__ import annotations

@@ -9,8 +9,8 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.details import files_of
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.record_fact_sources import files_of
 
 
 def max_unread_bytes(cluster: Cluster, vm: VirtualMachine, files: Iterable[VirtualDisk] | None = None) -> int:

@@ -36,8 +36,8 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.measurements.copy_speeds import san_of, speeds_without_odx, storage_of
-from hvgui.cluster.rules.measurements.own_record import ForecastMove, with_own_records
 from hvgui.cluster.rules.measurements.timed_jobs import TimedPace, telling_jobs, timed_jobs_of
+from hvgui.cluster.rules.measurements.vm_migration_history import ForecastMove, with_own_records
 from hvgui.cluster.rules.storage import offloading
 from hvgui.cluster.rules.storage.node_drives import drive_of, drive_title
 from hvgui.cluster.rules.storage.offloading import Offload

@@ -17,7 +17,7 @@ from itertools import groupby
 import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.results.use_trend import UseRise, UseTeeth, UseTrend
+from hvgui.cluster.results.use_trend import UseRise, UseSawtooth, UseTrend
 from hvgui.cluster.rules.measurements.trend_shapes import (
     JUMP_DEVIATIONS,
     LEAST_JUMP_SHARE,
@@ -198,7 +198,7 @@ def _line_of_peaks(days: Values, used: Values, teeth: Sawtooth) -> UseTrend:
     spread = max(_RANGE_ERRORS * scatter / float(peak_days[-1] - peak_days[0]), _LEAST_RANGE * abs(per_day))
     below_peaks = max(0.0, float(peaks_today.mean() - used[-1]))
     leap = max(0.0, float(peaks_today.max() - used[-1])) + scatter + teeth.per_day
-    climb = UseTeeth(teeth.per_day, below_peaks)
+    climb = UseSawtooth(teeth.per_day, below_peaks)
     return UseTrend(per_day, per_day - spread, per_day + spread, scatter, 0.0, leap=leap, teeth=climb)
 
 

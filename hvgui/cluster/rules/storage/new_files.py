@@ -16,7 +16,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import NodeDrive, VirtualDisk
 from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.earlier_rules import makes_up_paths
+from hvgui.cluster.rules.legacy_engine_rules import makes_up_paths
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.node_drives import drive_at, drive_of, drives_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace

@@ -38,7 +38,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.network.connectivity import are_joined
-from hvgui.cluster.rules.storage.own_shares import is_server_down, node_with_share, shares_on
+from hvgui.cluster.rules.storage.self_hosted_shares import is_server_down, node_with_share, shares_on
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import MIB
 

@@ -17,7 +17,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Profile
-from hvgui.cluster.rules.earlier_rules import stops_keep_automatic_checkpoints
+from hvgui.cluster.rules.legacy_engine_rules import stops_keep_automatic_checkpoints
 from hvgui.cluster.rules.storage.new_files import unread_file
 from hvgui.cluster.rules.vms.new_checkpoint import with_new_checkpoint
 from hvgui.cluster.values.units import format_clock

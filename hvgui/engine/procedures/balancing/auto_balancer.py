@@ -24,10 +24,10 @@ from hvgui.cluster.records.balancing import (
 )
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.rules.earlier_rules import averages_present_loads
+from hvgui.cluster.rules.legacy_engine_rules import averages_present_loads
 from hvgui.cluster.rules.network.connectivity import taking_vms
+from hvgui.engine.balancing.overload_relief import MEASURES_WATCHED, ReliefFinder
 from hvgui.engine.balancing.population import population, scales
-from hvgui.engine.balancing.relief import MEASURES_WATCHED, ReliefFinder
 from hvgui.engine.balancing.score import Loads
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.procedures import dispatch

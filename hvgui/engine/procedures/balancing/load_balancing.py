@@ -41,8 +41,8 @@ from hvgui.cluster.records.balancing import (  # noqa: F401  some are released n
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.values.ids import NodeId, TaskId
+from hvgui.engine.balancing.overload_relief import MEASURES_WATCHED, Relief, ReliefFinder  # noqa: F401  released here
 from hvgui.engine.balancing.population import Population, population
-from hvgui.engine.balancing.relief import MEASURES_WATCHED, Relief, ReliefFinder  # noqa: F401  released here
 from hvgui.engine.balancing.score import Loads, Mask
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.balancing import power_optimization

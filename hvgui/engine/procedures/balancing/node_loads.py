@@ -12,8 +12,8 @@ import numpy as np
 
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.results.metrics import BalancingMetrics, Column
+from hvgui.engine.balancing.overload_relief import MEASURES_WATCHED
 from hvgui.engine.balancing.population import scales
-from hvgui.engine.balancing.relief import MEASURES_WATCHED
 from hvgui.engine.balancing.score import Loads, present_loads
 from hvgui.engine.physics.storage import summed
 

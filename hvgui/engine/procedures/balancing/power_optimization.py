@@ -40,8 +40,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import NANOSECONDS, hour_of, in_seconds
 from hvgui.engine.balancing.drain_and_fill import FILLED_TO, emptiest, fill
+from hvgui.engine.balancing.overload_relief import MEASURES_WATCHED
 from hvgui.engine.balancing.population import population
-from hvgui.engine.balancing.relief import MEASURES_WATCHED
 from hvgui.engine.balancing.score import Loads, present_loads
 from hvgui.engine.balancing.search import ChangingOwners
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity

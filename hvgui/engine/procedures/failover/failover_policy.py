@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.rules.knowledge.gaps import mark_entered
 from hvgui.engine.cluster_service.failback_timer import check_failback_now
 from hvgui.engine.cluster_service.retries import expire_failovers_later
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.core.request import node_names
 from hvgui.requests.failover.failover_policy import (
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 def _set_owners(world: World, request: SetOwners) -> None:
     vm = world.cluster.vms[request.vm]
     owners = "all nodes" if request.possible is None else node_names(world.cluster, request.possible)
-    register.keep_vm(world, replace(vm, preferred_owners=request.preferred, possible_owners=request.possible))
+    record_updates.keep_vm(world, replace(vm, preferred_owners=request.preferred, possible_owners=request.possible))
     for key, topic in (("possible_owners", Topic.POSSIBLE_OWNERS), ("preferred_owners", Topic.PREFERRED_OWNERS)):
         if key in request.entered or not request.entered:
             mark_entered(world.cluster, topic, vm.id)
@@ -59,7 +59,7 @@ def _set_policy(world: World, request: SetFailoverPolicy) -> None:
     if vm.starts_again and request.priority is Priority.NO_AUTO_START:
         # It is off or saved, and that is its desired state from now on.
         changed = replace(changed, starts_again=False, pending="")
-    register.keep_vm(world, changed)
+    record_updates.keep_vm(world, changed)
     if changed.failover.period_hours != vm.failover.period_hours:
         expire_failovers_later(world, vm.id)
     if changed.is_awaited:
@@ -73,7 +73,7 @@ def _set_policy(world: World, request: SetFailoverPolicy) -> None:
 @handles(SetMoveType)
 def _set_move_type(world: World, request: SetMoveType) -> None:
     vm = replace(world.cluster.vms[request.vm], move_type=request.move_type)
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     world.log_event("move-type-set", f"The move type of {vm.name} is {label(vm.move_type)}", vm=vm.id)
 
 

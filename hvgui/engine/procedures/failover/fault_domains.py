@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.rules.fault_domains import FaultDomain, places
 from hvgui.engine.cluster_service.votes import reassign_votes
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import HANDLERS, handles
 from hvgui.engine.state.event_details import about_places
 from hvgui.requests.core.problems import capitalized
@@ -59,7 +59,7 @@ def _set_preferred_site(world: World, request: SetPreferredSite) -> None:
         whose = cluster.name
     else:
         vm = replace(cluster.vms[request.vm], preferred_site=request.site)
-        register.keep_vm(world, vm)
+        record_updates.keep_vm(world, vm)
         whose = vm.name
     text = f"The preferred site of {whose} is {request.site}" if request.site else f"{whose} has no preferred site"
     world.log_event("preferred-site-set", text, vm=request.vm, details=about_places(cluster, FaultDomain(request.site)))

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.failover.high_availability import MakeHighlyAvailable
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 @handles(MakeHighlyAvailable)
 def _make_highly_available(world: World, request: MakeHighlyAvailable) -> None:
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, highly_available=True, role=""))
+    record_updates.keep_vm(world, replace(vm, highly_available=True, role=""))
     world.log_event("made-highly-available", f"{vm.name} is now highly available", vm=vm.id)
     # If it was waiting for memory on its node, another one may have some.
     world.pending.placement_changed()

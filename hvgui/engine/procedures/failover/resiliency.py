@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.values.units import format_seconds
 from hvgui.engine.cluster_service import isolation, quarantine
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.storage import lost_access
 from hvgui.requests.failover.resiliency import ClearQuarantine, SetResiliency, SetVmResiliency
@@ -41,7 +41,7 @@ def _set_vm_resiliency(world: World, request: SetVmResiliency) -> None:
             pause = format_seconds(request.storage_pause_seconds)
             text = f"{vm.name} is paused for up to {pause} when it loses its storage"
         world.log_event("resiliency-set", text, vm=vm.id)
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     lost_access.plan_end(world, vm)
     if vm.id in world.waiting_for_disk:
         # It is still running without its disks, and may have to be paused from now on.

@@ -43,7 +43,7 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import WritePattern
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.figures import with_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.live_migration import (
     cores_to_compress,
     uncompressed,
@@ -68,7 +68,7 @@ from hvgui.engine.procedures.migration.live_migration_speed import (
     update_cap,
     update_compression_load,
 )
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import Class, handles
 from hvgui.engine.state.procedure import Procedure, announce_new_port, keep, keep_until, procedure_fields, seconds_since
 from hvgui.engine.storage import growth
@@ -172,7 +172,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
         if node == self.target:
             self._target_lost(world, cause)
         elif self.step not in (LiveStep.HANDOVER, LiveStep.ARP):
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
             fail(world, self, f"{title(world, self)} failed: {cause}, together with the virtual machine", lost=True)
 
     def storage_lost(self, world: World, cause: str) -> None:
@@ -205,11 +205,11 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
 
     def _target_lost(self, world: World, cause: str) -> None:
         if self.step is LiveStep.ARP:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
             succeed(world, self)
             return
         if not world.cluster.nodes[self.source].is_up:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
             text = (
                 f"{title(world, self)} failed: {cause} before the virtual machine was running there, and the source "
                 "node was down"
@@ -233,7 +233,7 @@ def _live_migrate(world: World, request: LiveMigrate) -> TaskId:
     if network is None:
         raise AssertionError("accepted without a network")
     waits = request.queue and bool(concurrency_problems(world.cluster, vm, request.to, may_queue=True))
-    task = register.open_task(
+    task = record_updates.open_task(
         world,
         TaskKind.LIVE_MIGRATION,
         vm,
@@ -381,7 +381,7 @@ def _begin_copying(world: World, procedure: LiveMigration) -> None:
     vm = world.cluster.vms[procedure.vm]
     flow = flow_of(procedure)
     sharing = world.flows.sharing
-    timings = register.timings_for(world.cluster, vm)
+    timings = record_updates.timings_for(world.cluster, vm)
     compresses = max_cores(world, procedure) > 0.0
     network_count = 1 + len(world.flows.channels.get(flow, ()))
     copy = precopy.begin(
@@ -488,7 +488,7 @@ def _copy_of(procedure: LiveMigration) -> Precopy:
 
 def _begin_blackout(world: World, procedure: LiveMigration, flow: int, blackout: Blackout) -> None:
     """Pause the guest for the switchover."""
-    register.halt(world, procedure.vm)
+    record_updates.halt(world, procedure.vm)
     why = "" if blackout.reason is StopReason.FITS else f" (limited because {REASONS[blackout.reason]})"
     wire_bytes = blackout.wire_bytes
     message = f"blackout started, {_with_mark(world, procedure, format_bytes(wire_bytes))} to send{why}"
@@ -526,14 +526,14 @@ def _resume_on_target(world: World, procedure: LiveMigration) -> None:
     if concerns and (problems := blockers(concerns)):
         source_up = world.cluster.nodes[procedure.source].is_up
         if not source_up:
-            register.lose_vm(world, procedure.vm)
+            record_updates.lose_vm(world, procedure.vm)
         text = f"{title(world, procedure)} failed: {problems[0].message.rstrip('.')}{where_left(world, procedure)}"
         fail(world, procedure, text, lost=not source_up)
         return
     message = f"{vm.name} is running on {world.cluster.nodes[procedure.target].name}"
     world.cluster.put(replace(world.cluster.tasks[procedure.task], phase=Phase.ARP, message=message, reserved_bytes=0))
     before = world.cluster.vms[vm.id]
-    register.change_owner(world, replace(vm, owner=procedure.target))
+    record_updates.change_owner(world, replace(vm, owner=procedure.target))
     if procedure.files is not None:
         growth.update_lun_owners(world, before, world.cluster.vms[vm.id])
     text = f"{title(world, procedure)}: {message}"
@@ -554,14 +554,14 @@ def blackout_of(procedure: LiveMigration) -> Blackout:
 def succeed(world: World, procedure: LiveMigration) -> None:
     """Finish a successful migration. Clients can access the VM on the target."""
     result = _result(world, procedure, seconds_since(world, procedure.halted_ns), _blackout_bytes(procedure))
-    register.make_reachable(world, procedure.vm)
+    record_updates.make_reachable(world, procedure.vm)
     announce_new_port(world, procedure)
     took = format_seconds(result.duration_seconds)
     blackout = format_seconds(result.blackout_seconds)
     passes = "1 pass" if result.passes == 1 else f"{result.passes} passes"
     network = world.cluster.networks[procedure.network].name
     text = f"{title(world, procedure)} over {network} succeeded in {took}: {passes}, blackout {blackout}"
-    register.end_task(world, procedure.task, TaskState.SUCCEEDED, _with_mark(world, procedure, text), result)
+    record_updates.end_task(world, procedure.task, TaskState.SUCCEEDED, _with_mark(world, procedure, text), result)
 
 
 def fail(
@@ -584,9 +584,9 @@ def fail(
         world.flows.close(procedure.flow)
         release_bandwidth(world, keep(world, replace(procedure, flow=None, cores=0.0)), procedure)
     if halted:
-        register.resume(world, world.cluster.vms[procedure.vm])
-        register.make_reachable(world, procedure.vm)
-    register.end_task(world, procedure.task, state, message, result)
+        record_updates.resume(world, world.cluster.vms[procedure.vm])
+        record_updates.make_reachable(world, procedure.vm)
+    record_updates.end_task(world, procedure.task, state, message, result)
 
 
 def _stun(world: World, procedure: LiveMigration) -> None:
@@ -595,8 +595,8 @@ def _stun(world: World, procedure: LiveMigration) -> None:
     copy = _copy_of(procedure)
     sent_bytes = copy.planned_bytes - world.flows.left_bytes(flow, world.now_ns)
     world.flows.close(flow)
-    register.halt(world, procedure.vm)
-    register.enter(world, procedure.task, Phase.BLACKOUT, _node_fate(world, procedure.target))
+    record_updates.halt(world, procedure.vm)
+    record_updates.enter(world, procedure.task, Phase.BLACKOUT, _node_fate(world, procedure.target))
     stunned = replace(
         procedure,
         step=LiveStep.STUNNED,

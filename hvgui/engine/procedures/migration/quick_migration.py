@@ -63,7 +63,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.engine.physics.clients import connections_lost
 from hvgui.engine.procedures.vms import automatic_checkpoints
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import (
     P,
@@ -132,19 +132,19 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
         vm = world.cluster.vms[self.vm]
         if node == self.source:
             if self.step in (QuickStep.SAVING, QuickStep.FLUSHING):
-                register.lose_vm(world, self.vm)
+                record_updates.lose_vm(world, self.vm)
                 _fail_with_node(world, self, " before the state was saved, together with the virtual machine", node)
         elif self.step in (QuickStep.MOVING, QuickStep.WAITING):
             _fail_with_node(world, self, _restore_sentence(world, self), node)
         elif self.step is QuickStep.READING:
-            register.release(world, self.task)
-            register.change_owner(
+            record_updates.release(world, self.task)
+            record_updates.change_owner(
                 world,
                 replace(vm, owner=self.source, state=VmState.SAVED, assigned_bytes=0, saved_bytes=vm.memory_bytes),
             )
             _fail_with_node(world, self, _restore_sentence(world, self), node)
         elif self.step is QuickStep.STARTING:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
             _fail_with_node(world, self, ", together with the virtual machine", node)
 
     @property
@@ -160,10 +160,10 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
     def storage_lost(self, world: World, cause: str) -> None:
         """Fail if the state is being written or read, or the VM is starting."""
         if self.step in (QuickStep.SAVING, QuickStep.FLUSHING):
-            register.stop_critical(world, self.vm, cause)
+            record_updates.stop_critical(world, self.vm, cause)
             _fail_because(world, self, cause)
         elif self.step in (QuickStep.READING, QuickStep.STARTING):
-            register.stop_vm(world, world.cluster.vms[self.vm], VmState.SAVED)
+            record_updates.stop_vm(world, world.cluster.vms[self.vm], VmState.SAVED)
             _fail_because(world, self, f"{cause}{_restore_sentence(world, self)}")
 
     def storage_changed(self, world: World) -> None:
@@ -182,7 +182,9 @@ def _quick_migrate(world: World, request: QuickMigrate) -> TaskId:
 
 def open_task(world: World, vm: VirtualMachine, to: NodeId) -> QuickMigration:
     """Create the task of a quick migration that hasn't begun yet."""
-    task = register.open_task(world, TaskKind.QUICK_MIGRATION, vm, to, Phase.SAVING, reserved_bytes=vm.assigned_bytes)
+    task = record_updates.open_task(
+        world, TaskKind.QUICK_MIGRATION, vm, to, Phase.SAVING, reserved_bytes=vm.assigned_bytes
+    )
     procedure = QuickMigration(**procedure_fields(world, task, vm, to), step=QuickStep.SAVING)
     world.procedures[task] = procedure
     return procedure
@@ -192,7 +194,7 @@ def save_first(world: World, procedure: QuickMigration, vm: VirtualMachine) -> N
     """Begin a quick migration by saving the VM."""
     title = _title(world, procedure)
     world.log_event("quick-migrate-began", f"{title} started", vm=vm.id, node=procedure.target, task=procedure.task)
-    register.keep_vm(world, replace(vm, state=VmState.SAVING))
+    record_updates.keep_vm(world, replace(vm, state=VmState.SAVING))
     transfers.transfer_state(world, procedure, vm)
 
 
@@ -207,7 +209,7 @@ def _finish_saving(world: World, procedure: QuickMigration) -> None:
     """Move the saved VM as soon as all VMs on its LUN are saved."""
     vm = world.cluster.vms[procedure.vm]
     procedure = replace(procedure, saved_bytes=transfers.saved_state_plan(world.cluster, vm).state_bytes)
-    register.stop_vm(world, vm, VmState.SAVED)
+    record_updates.stop_vm(world, vm, VmState.SAVED)
     if world.cluster.nodes[procedure.target].is_up:
         _move_with_lun_group(world, procedure)
         return
@@ -220,7 +222,7 @@ def _move_with_lun_group(world: World, procedure: QuickMigration) -> None:
     if lun_user:
         _fail_because(world, procedure, f"{lun_user} still uses its LUN{_restore_sentence(world, procedure)}")
     elif waits_for_lun_group(world, procedure):
-        register.enter(world, procedure.task, Phase.WAITING_FOR_LUN)
+        record_updates.enter(world, procedure.task, Phase.WAITING_FOR_LUN)
         keep(world, replace(procedure, step=QuickStep.WAITING))
     else:
         release_lun_group(world, procedure)
@@ -228,9 +230,9 @@ def _move_with_lun_group(world: World, procedure: QuickMigration) -> None:
 
 
 def _move_ownership(world: World, procedure: QuickMigration) -> None:
-    register.enter(world, procedure.task, Phase.MOVING_OWNERSHIP)
+    record_updates.enter(world, procedure.task, Phase.MOVING_OWNERSHIP)
     _log_step(world, procedure, "moving-ownership", "its state was saved, and ownership is being moved")
-    seconds = register.lun_move_seconds(world.cluster, world.cluster.vms[procedure.vm])
+    seconds = record_updates.lun_move_seconds(world.cluster, world.cluster.vms[procedure.vm])
     keep_until(world, replace(procedure, step=QuickStep.MOVING), seconds)
 
 
@@ -240,11 +242,11 @@ def _read_state(world: World, procedure: QuickMigration) -> None:
     if problems:
         _fail_because(world, procedure, f"{problems[0].message.removesuffix('.')}{_restore_sentence(world, procedure)}")
         return
-    register.release(world, procedure.task)
+    record_updates.release(world, procedure.task)
     vm = replace(world.cluster.vms[procedure.vm], owner=procedure.target)
-    register.change_owner(world, vm)
-    vm = register.power_on(world, vm, VmState.RESTORING)
-    register.enter(world, procedure.task, Phase.READING)
+    record_updates.change_owner(world, vm)
+    vm = record_updates.power_on(world, vm, VmState.RESTORING)
+    record_updates.enter(world, procedure.task, Phase.READING)
     _log_step(world, procedure, "reading-state", f"{world.cluster.nodes[procedure.target].name} is reading its state")
     flow = transfers.open_state_flow(world, procedure.task, vm)
     procedure = replace(procedure, step=QuickStep.READING, flow=flow)
@@ -258,17 +260,17 @@ def _start_processors(world: World, procedure: QuickMigration) -> None:
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
     step = replace(procedure, step=QuickStep.STARTING, flow=None)
-    register.enter(world, procedure.task, Phase.STARTING)
+    record_updates.enter(world, procedure.task, Phase.STARTING)
     keep_until(world, step, world.cluster.profile.timings.quick_fixed_seconds)
 
 
 def _succeed(world: World, procedure: QuickMigration) -> None:
-    register.keep_vm(world, replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING))
+    record_updates.keep_vm(world, replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING))
     announce_new_port(world, procedure)
     result = _result(world, procedure)
     downtime = format_seconds(result.blackout_seconds)
     text = f"{_title(world, procedure)} succeeded with {downtime} of downtime"
-    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
+    record_updates.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
 def _fail_with_node(world: World, procedure: QuickMigration, consequence: str, node: NodeId) -> None:
@@ -282,9 +284,9 @@ def _fail_because(world: World, procedure: QuickMigration, why: str) -> None:
     text = f"{_title(world, procedure)} failed: {why}"
     vm = world.cluster.vms[procedure.vm]
     result = replace(_result(world, procedure), connections_lost=vm.clients.connections, converged=False)
-    register.end_task(world, procedure.task, TaskState.FAILED, text, result)
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, text, result)
     if vm.state is VmState.SAVED:
-        register.start_again(world, vm.id)
+        record_updates.start_again(world, vm.id)
     break_up_lun_group(world, procedure, f"{vm.name} can't be moved together with the others")
 
 
@@ -341,13 +343,13 @@ class Move(Procedure, frozen=True, kw_only=True, tag="move"):
     def timer(self, world: World) -> None:
         match self.step:
             case MoveStep.SHUTTING_DOWN:
-                register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+                record_updates.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
                 automatic_checkpoints.delete_after_stop(world, self.vm)
                 change_group(world, self)
             case MoveStep.MOVING:
                 _arrive(world, self)
             case MoveStep.STARTING:
-                register.keep_vm(world, replace(world.cluster.vms[self.vm], state=VmState.RUNNING))
+                record_updates.keep_vm(world, replace(world.cluster.vms[self.vm], state=VmState.RUNNING))
                 _succeed_move(world, self)
             case MoveStep.WAITING:
                 raise AssertionError("no clock runs while it waits for the others on its LUN")
@@ -365,21 +367,21 @@ class Move(Procedure, frozen=True, kw_only=True, tag="move"):
     def node_lost(self, world: World, node: NodeId) -> None:
         """Handle the loss of the source or the target, as the second table at the top of this file says."""
         if node == self.source and self.step is MoveStep.SHUTTING_DOWN:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
             _fail_move_with_node(world, self, node, ", together with the virtual machine")
         elif node == self.target and self.step in (MoveStep.MOVING, MoveStep.WAITING):
             _fail_move_with_node(world, self, node, _state_after_failure(world, self))
         elif node == self.target and self.step is MoveStep.STARTING:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
             _fail_move_with_node(world, self, node, ", together with the virtual machine")
 
     def storage_lost(self, world: World, cause: str) -> None:
         """Fail if the guest is shutting down or starting."""
         if self.step is MoveStep.SHUTTING_DOWN:
-            register.stop_critical(world, self.vm, cause)
+            record_updates.stop_critical(world, self.vm, cause)
             _fail_move_because(world, self, cause)
         elif self.step is MoveStep.STARTING:
-            register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+            record_updates.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
             _fail_move_because(world, self, f"{cause}{_state_after_failure(world, self)}")
 
 
@@ -389,7 +391,7 @@ def _move_vm(world: World, request: MoveVm) -> TaskId:
     vm = world.cluster.vms[request.vm]
     runs = vm.state is VmState.RUNNING
     starts = runs or vm.state is VmState.CRITICAL or request.then_start
-    task = register.open_task(
+    task = record_updates.open_task(
         world,
         TaskKind.MOVE,
         vm,
@@ -420,12 +422,12 @@ def take_offline(world: World, procedure: Move, vm: VirtualMachine) -> None:
     if procedure.step is not MoveStep.SHUTTING_DOWN:
         change_group(world, procedure)
     elif vm.guest.integration_components:
-        register.keep_vm(world, replace(vm, state=VmState.STOPPING))
-        keep_until(world, procedure, register.shutdown_seconds(world, vm))
+        record_updates.keep_vm(world, replace(vm, state=VmState.STOPPING))
+        keep_until(world, procedure, record_updates.shutdown_seconds(world, vm))
     else:
         text = f"{vm.name} was turned off because its guest can't shut down without integration services"
         world.log_event("turned-off", text, Level.WARNING, vm=vm.id, task=procedure.task)
-        register.stop_vm(world, vm, VmState.OFF)
+        record_updates.stop_vm(world, vm, VmState.OFF)
         automatic_checkpoints.delete_after_stop(world, vm.id)
         change_group(world, procedure)
 
@@ -439,7 +441,7 @@ def change_group(world: World, procedure: Move) -> None:
     if lun_user:
         _fail_move_because(world, procedure, f"{lun_user} still uses its LUN{_state_after_failure(world, procedure)}")
     elif waits_for_lun_group(world, procedure):
-        register.enter(world, procedure.task, Phase.WAITING_FOR_LUN)
+        record_updates.enter(world, procedure.task, Phase.WAITING_FOR_LUN)
         keep(world, replace(procedure, step=MoveStep.WAITING))
     else:
         release_lun_group(world, procedure)
@@ -447,8 +449,8 @@ def change_group(world: World, procedure: Move) -> None:
 
 
 def _move_ownership_offline(world: World, procedure: Move) -> None:
-    register.enter(world, procedure.task, Phase.MOVING_OWNERSHIP)
-    lun_seconds = register.lun_move_seconds(world.cluster, world.cluster.vms[procedure.vm])
+    record_updates.enter(world, procedure.task, Phase.MOVING_OWNERSHIP)
+    lun_seconds = record_updates.lun_move_seconds(world.cluster, world.cluster.vms[procedure.vm])
     seconds = world.cluster.profile.timings.group_move_seconds + lun_seconds
     keep_until(world, replace(procedure, step=MoveStep.MOVING), seconds)
 
@@ -463,15 +465,15 @@ def _arrive(world: World, procedure: Move) -> None:
             world, procedure, f"{problems[0].message.removesuffix('.')}{_state_after_failure(world, procedure)}"
         )
         return
-    register.release(world, procedure.task)
+    record_updates.release(world, procedure.task)
     vm = replace(world.cluster.vms[procedure.vm], owner=procedure.target)
-    register.change_owner(world, vm)
+    record_updates.change_owner(world, vm)
     if not procedure.starts:
         _succeed_move(world, procedure)
         return
-    register.power_on(world, vm, VmState.STARTING)
-    register.enter(world, procedure.task, Phase.STARTING)
-    seconds = register.begin_boot(world, procedure.task, world.cluster.vms[vm.id])
+    record_updates.power_on(world, vm, VmState.STARTING)
+    record_updates.enter(world, procedure.task, Phase.STARTING)
+    seconds = record_updates.begin_boot(world, procedure.task, world.cluster.vms[vm.id])
     keep_until(world, replace(procedure, step=MoveStep.STARTING), seconds)
 
 
@@ -479,7 +481,7 @@ def _succeed_move(world: World, procedure: Move) -> None:
     result = _result_of_move(world, procedure)
     downtime = f", with {format_seconds(result.blackout_seconds)} of downtime" if procedure.ran else ""
     text = f"{_title_of_move(world, procedure)} succeeded{downtime}"
-    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
+    record_updates.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
 def _fail_move_with_node(world: World, procedure: Move, node: NodeId, consequence: str) -> None:
@@ -490,10 +492,10 @@ def _fail_move_with_node(world: World, procedure: Move, node: NodeId, consequenc
 def _fail_move_because(world: World, procedure: Move, why: str) -> None:
     text = f"{_title_of_move(world, procedure)} failed: {why}"
     result = replace(_result_of_move(world, procedure), converged=False)
-    register.end_task(world, procedure.task, TaskState.FAILED, text, result)
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, text, result)
     vm = world.cluster.vms[procedure.vm]
     if procedure.starts and vm.state in (VmState.OFF, VmState.SAVED):
-        register.start_again(world, vm.id)
+        record_updates.start_again(world, vm.id)
     break_up_lun_group(world, procedure, f"{vm.name} can't be moved together with the others")
 
 

@@ -37,7 +37,7 @@ from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.engine.cluster_service import storage_site_timer
 from hvgui.engine.procedures.migration import live_migration
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_disks
 from hvgui.engine.state.procedure import procedure_fields, seconds_since
@@ -131,7 +131,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
             _migrate_to_files(world, self)
             return
         vm = growth.relocated(world, before, self.going)
-        register.keep_vm(world, replace(vm, owner=self.target))
+        record_updates.keep_vm(world, replace(vm, owner=self.target))
         growth.update_lun_owners(world, before, world.cluster.vms[self.vm])
         took = format_seconds(seconds_since(world, self.started_ns))
         result = f"succeeded in {took}: {format_bytes(self.going.size_bytes)} moved"
@@ -146,7 +146,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
     def node_lost(self, world: World, node: NodeId) -> None:
         record = world.cluster.nodes[node]
         if node == self.source and world.cluster.vms[self.vm].state.holds_memory:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
         _fail(world, self, f"failed because {record.name} {record.fate}")
 
     def link_lost(self, world: World, key: LinkKey) -> None:
@@ -159,7 +159,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         _fail(world, self, f"failed: {cause}")
 
     def turned_off(self, world: World) -> None:
-        register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+        record_updates.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
         _fail(world, self, "was canceled because the VM was turned off", TaskState.CANCELLED)
 
 
@@ -188,7 +188,7 @@ def _move_storage(world: World, request: MoveStorage) -> TaskId:
     network = migration_network(cluster, vm, target) if target != vm.owner else None
     network_id = None if network is None else network.id
     phase = Phase.QUEUED if waits else Phase.COPYING_FILES
-    task = register.open_task(world, TaskKind.STORAGE_MIGRATION, vm, target, phase, network=network_id)
+    task = record_updates.open_task(world, TaskKind.STORAGE_MIGRATION, vm, target, phase, network=network_id)
     growth.reserve_relocation(world, planned)
     cluster.put(replace(cluster.tasks[task], moving_in=planned.bytes_by_volume))
     procedure = StorageMigration(
@@ -268,7 +268,7 @@ def _fail(world: World, procedure: StorageMigration, outcome_text: str, state: T
 
 def _end(world: World, procedure: StorageMigration, state: TaskState, outcome_text: str) -> None:
     procedure.close_flow(world)
-    register.end_task(world, procedure.task, state, f"{_title(world, procedure)} {outcome_text}")
+    record_updates.end_task(world, procedure.task, state, f"{_title(world, procedure)} {outcome_text}")
     _start_others(world, procedure)
 
 

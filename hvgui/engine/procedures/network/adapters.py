@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.rules.network.switches import connected, free_macs, switch_name
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_switches
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
@@ -23,7 +23,7 @@ def set_adapter(world: World, request: SetAdapter) -> None:
     vm = world.cluster.vms[request.vm]
     adapter = request.made(world.cluster, vm.adapters[request.adapter])
     adapters = (*vm.adapters[: request.adapter], adapter, *vm.adapters[request.adapter + 1 :])
-    register.keep_vm(world, replace(vm, adapters=adapters))
+    record_updates.keep_vm(world, replace(vm, adapters=adapters))
     name = switch_name(world.cluster, adapter)
     where = f"connected to {name}{_in_vlan(adapter)}" if name else "disconnected"
     if request.protected is not None:
@@ -46,7 +46,7 @@ def add_adapter(world: World, request: AddAdapter) -> None:
     (mac,) = free_macs(world.cluster, vm.owner, 1)
     unconnected = NetworkAdapter(request.name, mac, None, legacy=request.legacy, vlan=request.vlan)
     adapter = connected(world.cluster, unconnected, request.switch)
-    register.keep_vm(world, replace(vm, adapters=(*vm.adapters, adapter), without_adapters=False))
+    record_updates.keep_vm(world, replace(vm, adapters=(*vm.adapters, adapter), without_adapters=False))
     where = f"connected to {request.switch}{_in_vlan(adapter)}" if request.switch else "not connected"
     world.log_event(
         "adapter-added",
@@ -63,7 +63,7 @@ def remove_adapter(world: World, request: RemoveAdapter) -> None:
     vm = world.cluster.vms[request.vm]
     removed = vm.adapters[request.adapter]
     adapters = (*vm.adapters[: request.adapter], *vm.adapters[request.adapter + 1 :])
-    register.keep_vm(world, replace(vm, adapters=adapters, without_adapters=not adapters))
+    record_updates.keep_vm(world, replace(vm, adapters=adapters, without_adapters=not adapters))
     world.log_event("adapter-removed", f"{removed.name} was removed from {vm.name}", vm=vm.id, node=vm.owner)
 
 

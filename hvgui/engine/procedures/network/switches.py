@@ -11,7 +11,7 @@ from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.network.switches import connected, every_switch, switch_name, switch_named
 from hvgui.cluster.values.names import plural
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_switches
 from hvgui.requests.core.request import node_names
@@ -80,7 +80,7 @@ def _store_switch(world: World, switch: VirtualSwitch, name: str) -> None:
     for vm in list(cluster.vms.values()):
         changed = _reconnected(world, vm, name, switch.name)
         if changed != vm:
-            register.keep_vm(world, changed)
+            record_updates.keep_vm(world, changed)
     # A waiting VM may find a node now.
     world.retry_failed_vms()
 

@@ -28,7 +28,7 @@ from hvgui.engine.cluster_service import lost_vms
 from hvgui.engine.cluster_service.joining import NodeDue
 from hvgui.engine.cluster_service.membership import remove_running_node
 from hvgui.engine.procedures.nodes import membership
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.requests.nodes.failures import (
     CrashClusterService,
@@ -84,7 +84,7 @@ def power_on_node(world: World, node: NodeId, boot_seconds: float = NODE_BOOT_SE
     for vm in list(world.cluster.vms_owned_by(node)):
         is_offline = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None and vm.can_run
         if is_offline and not vm.highly_available and vm.automatic.start is StartAction.ALWAYS:
-            register.start_again(world, vm.id)
+            record_updates.start_again(world, vm.id)
 
 
 handles(CrashNode)(lambda world, request: crash_node(world, request.node))

@@ -61,7 +61,7 @@ from hvgui.engine.procedures.nodes.maintenance_record import (
     store_turn,
 )
 from hvgui.engine.procedures.nodes.unmovable_vms import are_stopped_vms_starting, start_stopped_vms, stop_unmovable
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.event_details import about_unhealthy_volumes
 from hvgui.engine.state.in_progress import DrainKind
@@ -596,7 +596,7 @@ def _update_functional_level(world: World, _request: UpdateFunctionalLevel) -> N
         raise AssertionError("the newest release is followed by another one")
     for vm in list(cluster.vms.values()):
         if not vm.version:
-            register.keep_vm(world, replace(vm, version=before.vm_version))
+            record_updates.keep_vm(world, replace(vm, version=before.vm_version))
     for node in [node for node in cluster.nodes.values() if not node.installation.system]:
         cluster.put(replace(node, installation=replace(node.installation, system=f"Windows Server {before.name}")))
     if cluster.heartbeat == usual_heartbeat(cluster.profile):

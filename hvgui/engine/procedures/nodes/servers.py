@@ -15,7 +15,7 @@ from hvgui.cluster.records.balancing import PowerStep, Tips
 from hvgui.cluster.records.events import EventDetails
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.procedures.nodes import membership
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.flows import LinkRows
 from hvgui.engine.storage import pool
@@ -72,7 +72,7 @@ def _forget_owner(world: World, node: NodeId) -> None:
     for vm in list(world.cluster.vms.values()):
         possible = vm.possible_owners
         if node in vm.preferred_owners or (possible is not None and node in possible):
-            register.keep_vm(
+            record_updates.keep_vm(
                 world,
                 replace(
                     vm,

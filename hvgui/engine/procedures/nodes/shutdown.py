@@ -38,7 +38,7 @@ from hvgui.engine.cluster_service import failover, lost_vms
 from hvgui.engine.cluster_service.membership import stop_service
 from hvgui.engine.procedures.nodes import membership
 from hvgui.engine.procedures.vms import automatic_checkpoints, lifecycle, snapshots
-from hvgui.engine.state import operations, register
+from hvgui.engine.state import operations, record_updates
 from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class, handles
 from hvgui.engine.state.in_progress import Shutdown, ShutdownStep
 from hvgui.requests.checks.drain_checks import not_clustered
@@ -267,7 +267,7 @@ def _start_later(world: World, vm_id: VmId) -> None:
         text = f"{vm.name} stays {label(vm.state)} because it isn't started automatically"
         world.log_event("not-started", text, Level.WARNING, vm=vm.id, node=vm.owner)
     else:
-        register.start_again(world, vm.id)
+        record_updates.start_again(world, vm.id)
 
 
 # VMs that aren't clustered, when rolling maintenance restarts their node
@@ -340,7 +340,7 @@ def _is_still_to_start(world: World, vm_id: VmId) -> bool:
         return True
     if vm.automatic.delay_seconds:
         # It is started through the failover procedure, which handles delays.
-        register.start_again(world, vm_id)
+        record_updates.start_again(world, vm_id)
         return False
     # Keep it until it runs, because its start may wait for memory that never becomes free.
     lifecycle.start(world, vm_id)

@@ -27,7 +27,7 @@ from hvgui.engine.procedures.nodes.maintenance_record import (
     note_stopped,
 )
 from hvgui.engine.procedures.vms import lifecycle
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.requests.checks.migration_checks import neighbours
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.problems import blockers, vm_names
@@ -89,12 +89,12 @@ def _start_or_keep_waiting(world: World, vm_id: VmId, home: NodeId) -> bool:
     # The drain has given the stopped VM to another node.
     is_tied = any(other.state.holds_memory or other.task is not None for other in neighbours(cluster, vm))
     if vm.owner != home and not is_tied and offline_vms.can_move_to(world, vm, home):
-        register.change_owner(world, replace(vm, owner=home, fails_back_to=None))
+        record_updates.change_owner(world, replace(vm, owner=home, fails_back_to=None))
         vm = cluster.vms[vm_id]
     if problems := blockers(start_problems(cluster, vm)):
         if plan.present is None:
             # The cluster may save other VMs to make room, which a plan in progress might have to protect.
-            register.start_again(world, vm_id)
+            record_updates.start_again(world, vm_id)
             return False
         failover.mark_waiting(world, vm, f"{vm.name} can't start: {problems[0].message}")
         return True

@@ -37,7 +37,7 @@ from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import MIB
 from hvgui.engine.procedures.storage.expand_disk import ExpandDiskProcedure
 from hvgui.engine.procedures.storage.guest_disks import initialise_and_format
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_disks
 from hvgui.engine.state.procedure import procedure_fields
@@ -77,7 +77,7 @@ class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks")
 
     def node_lost(self, world: World, node: NodeId) -> None:
         if world.cluster.vms[self.vm].state.holds_memory:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
         record = world.cluster.nodes[node]
         _end(world, self, TaskState.FAILED, f"failed: {record.name} {record.fate}")
 
@@ -85,7 +85,7 @@ class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks")
         _end(world, self, TaskState.FAILED, f"failed: {cause}")
 
     def turned_off(self, world: World) -> None:
-        register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+        record_updates.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
         _end(world, self, TaskState.CANCELLED, "was canceled because the virtual machine was turned off")
 
 
@@ -184,7 +184,7 @@ def _end(world: World, procedure: AddDisksProcedure, state: TaskState, how: str)
     if isinstance(procedure, FormatDisksProcedure) and state is not TaskState.SUCCEEDED:
         left = len(procedure.files) - procedure.written
         how += f". {left} {plural(left, 'disk is', 'disks are')} attached, but not formatted"
-    register.end_task(world, procedure.task, state, f"{_title(world, procedure)} {how}")
+    record_updates.end_task(world, procedure.task, state, f"{_title(world, procedure)} {how}")
 
 
 def _title(world: World, procedure: AddDisksProcedure) -> str:
@@ -304,7 +304,7 @@ def with_path(world: World, vm: VirtualMachine, disk: VirtualDisk) -> VirtualDis
 
 
 def _store_vm(world: World, vm: VirtualMachine) -> None:
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     world.pending.vm_changed(vm.id)
 
 
@@ -321,7 +321,7 @@ def _add_disks(world: World, request: AddDisks) -> TaskId | None:
     if not files and not (request.format and plan.blank):
         attach(world, vm.id, plan, replicates=request.replicate)
         return None
-    task = register.open_task(world, TaskKind.ADD_DISKS, vm, vm.owner, Phase.CREATING_DISKS)
+    task = record_updates.open_task(world, TaskKind.ADD_DISKS, vm, vm.owner, Phase.CREATING_DISKS)
     world.cluster.put(replace(world.cluster.tasks[task], added_disks=plan.summary(formats=request.format)))
     task_fields = procedure_fields(world, task, vm, vm.owner)
     wanted = {"disks": request.disks, "controllers": request.controllers, "format": request.format}
@@ -338,6 +338,6 @@ handles(RemoveController)(lambda world, request: _set_controllers(world, request
 def _set_controllers(world: World, vm_id: VmId, by: int) -> None:
     vm = world.cluster.vms[vm_id]
     count = vm.scsi_controller_count + by
-    register.keep_vm(world, replace(vm, scsi_controllers=count))
+    record_updates.keep_vm(world, replace(vm, scsi_controllers=count))
     many = f"{count} SCSI {plural(count, 'controller', 'controllers')}"
     world.log_event("controllers", f"{vm.name} now has {many}", vm=vm.id, node=vm.owner)

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.measurements.time_ranges import WorkKind
 from hvgui.cluster.rules.storage.offloading import Offload, zeroing_offload
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_disks
 from hvgui.engine.state.procedure import procedure_fields
@@ -59,7 +59,7 @@ class ExpandDiskProcedure(FileWriting, frozen=True, kw_only=True, tag="expand-di
 
     def node_lost(self, world: World, node: NodeId) -> None:
         if world.cluster.vms[self.vm].state.holds_memory:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
         record = world.cluster.nodes[node]
         self._end(world, TaskState.FAILED, f"failed: {record.name} {record.fate}")
 
@@ -67,13 +67,13 @@ class ExpandDiskProcedure(FileWriting, frozen=True, kw_only=True, tag="expand-di
         self._end(world, TaskState.FAILED, f"failed: {cause}")
 
     def turned_off(self, world: World) -> None:
-        register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+        record_updates.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
         self._end(world, TaskState.CANCELLED, "was canceled because the virtual machine was turned off")
 
     def _end(self, world: World, state: TaskState, how: str) -> None:
         self.close_flow(world)
         title = f"Expanding {self.files[0].name} of {world.cluster.vms[self.vm].name}"
-        register.end_task(world, self.task, state, f"{title} {how}")
+        record_updates.end_task(world, self.task, state, f"{title} {how}")
 
 
 @handles(ExpandDisk)
@@ -83,7 +83,7 @@ def _begin(world: World, request: ExpandDisk) -> TaskId | None:
     if not request.writing_bytes(disk):
         _expand(world, request)
         return None
-    task = register.open_task(world, TaskKind.EXPAND_DISK, vm, vm.owner, Phase.EXPANDING)
+    task = record_updates.open_task(world, TaskKind.EXPAND_DISK, vm, vm.owner, Phase.EXPANDING)
     part = replace(disk, size_bytes=request.new_bytes, file_bytes=request.writing_bytes(disk), is_size_assumed=False)
     task_fields = procedure_fields(world, task, vm, vm.owner)
     write(world, ExpandDiskProcedure(**task_fields, files=(part,), extend_volume=request.extend_volume))
@@ -94,7 +94,7 @@ def _expand(world: World, request: ExpandDisk) -> None:
     vm = world.cluster.vms[request.vm]
     disk = next(disk for disk in vm.disks if disk.slot == request.slot)
     is_size_assumed = source_of(world.cluster, Input.DISK_SIZES, disk).is_guess
-    register.keep_vm(world, request.outcome(vm))
+    record_updates.keep_vm(world, request.outcome(vm))
     storage_growth.occupy_beside(world, disk, request.writing_bytes(disk))
     world.pending.vm_changed(vm.id)
     sizes = f"to {format_bytes(request.new_bytes)}"

@@ -13,7 +13,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import note_new_assumption
 from hvgui.cluster.rules.vms.guests import with_known_disks
 from hvgui.cluster.values.units import format_bytes
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_luns
 from hvgui.engine.storage.pool_repair import count_bytes
@@ -61,7 +61,7 @@ def _extend_pass_through_disks(world: World, extension: LunExtension) -> None:
                 replace(disk, size_bytes=lun.size_bytes, is_size_assumed=False) if disk.slot in slots else disk
                 for disk in known
             )
-            register.keep_vm(world, replace(vm, disks=disks))
+            record_updates.keep_vm(world, replace(vm, disks=disks))
 
 
 handles(ExtendVolume)(_extend)

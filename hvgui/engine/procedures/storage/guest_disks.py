@@ -12,7 +12,7 @@ from hvgui.cluster.records.storage import DiskContents, DiskKind, Partition, Slo
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.rules.vms import guests
 from hvgui.cluster.values.ids import VmId
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.storage import growth as storage_growth
 from hvgui.requests.storage.guest_disks import (
@@ -142,7 +142,7 @@ def _change_for_all_sharers(
             without_disk = replace(other, disks=tuple(shared for shared in other.disks if shared.key != disk.key))
             arrived = guests.arrived_disk(without_disk, replace(their_disk, contents=change(their_disk.contents)))
             disks = tuple(arrived if shared.key == disk.key else shared for shared in other.disks)
-            register.keep_vm(world, replace(other, disks=disks))
+            record_updates.keep_vm(world, replace(other, disks=disks))
 
 
 def _change_in_guest(
@@ -154,7 +154,7 @@ def _change_in_guest(
         replace(disk, contents=change(disk.contents)) if disk.slot == slot and disk.contents is not None else disk
         for disk in vm.disks
     )
-    register.keep_vm(world, replace(vm, disks=disks))
+    record_updates.keep_vm(world, replace(vm, disks=disks))
     world.log_event("guest-disk", f"Disk {number} of {vm.name} {how}", vm=vm_id, node=vm.owner)
 
 
@@ -170,6 +170,6 @@ def _grow_file(world: World, vm_id: VmId, slot: Slot) -> None:
     disks = tuple(
         replace(other, file_bytes=other.file_bytes + more_bytes) if other.slot == slot else other for other in vm.disks
     )
-    register.keep_vm(world, replace(vm, disks=disks))
+    record_updates.keep_vm(world, replace(vm, disks=disks))
     storage_growth.update_shared_disk(world, vm, replace(disk, file_bytes=disk.file_bytes + more_bytes))
     storage_growth.occupy_beside(world, disk, more_bytes)

@@ -1,6 +1,6 @@
 """Deletes and merges the automatic checkpoint of a VM that was shut down or turned off.
 
-The rule is in `cluster/rules/vms/automatic_checkpoints.py`. `register.power_on` takes such a checkpoint.
+The rule is in `cluster/rules/vms/automatic_checkpoints.py`. `record_updates.power_on` takes such a checkpoint.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.earlier_rules import stops_keep_automatic_checkpoints
+from hvgui.cluster.rules.legacy_engine_rules import stops_keep_automatic_checkpoints
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.engine.procedures.vms import snapshots

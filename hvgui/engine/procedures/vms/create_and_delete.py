@@ -14,7 +14,7 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.cluster.values.ids import TaskId
 from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure, log_start, registered, remove
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import procedure_fields
 from hvgui.engine.storage.transfers import write
@@ -37,7 +37,7 @@ class Creation(ImportProcedure, frozen=True, kw_only=True, tag="new-vm"):
 def create(world: World, request: NewVm) -> TaskId:
     """Create a VM, and write its disk if it has a fixed size."""
     vm = registered(world, new_machine(world.cluster, request))
-    task = register.open_task(world, TaskKind.CREATE, vm, vm.owner, Phase.CREATING_DISKS)
+    task = record_updates.open_task(world, TaskKind.CREATE, vm, vm.owner, Phase.CREATING_DISKS)
     log_start(world, vm, task)
     files = tuple(disk for disk in vm.disks if disk.kind is DiskKind.FIXED)
     procedure = Creation(**procedure_fields(world, task, vm, vm.owner), files=files, then_start=request.then_start)

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, StopAction
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.vms.gpus import AssignDevice, ReleaseDevices, SetGpus
 
@@ -23,14 +23,14 @@ def _assign(world: World, request: AssignDevice) -> None:
         # It can't be saved any more.
         automatic = replace(automatic, stop=StopAction.TURN_OFF)
     devices = (*vm.devices, HostDevice(request.kind, request.device))
-    register.keep_vm(world, replace(vm, devices=devices, automatic=automatic))
+    record_updates.keep_vm(world, replace(vm, devices=devices, automatic=automatic))
     world.log_event("devices-changed", f"{vm.name} uses {request.device} of its node", vm=vm.id, node=vm.owner)
 
 
 @handles(ReleaseDevices)
 def _release(world: World, request: ReleaseDevices) -> None:
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, devices=()))
+    record_updates.keep_vm(world, replace(vm, devices=()))
     world.log_event("devices-changed", f"{vm.name} uses no device of its node", vm=vm.id, node=vm.owner)
 
 

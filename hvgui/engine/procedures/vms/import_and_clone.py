@@ -28,7 +28,7 @@ from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
 from hvgui.cluster.values.units import one_line
 from hvgui.engine.procedures.vms import lifecycle
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import procedure_fields
 from hvgui.engine.storage import growth as storage_growth
@@ -101,7 +101,7 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
     def complete(self, world: World) -> None:
         vm = world.cluster.vms[self.vm]
         state = "" if self.then_start else f" and is {label(vm.state)}"
-        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} was {self.done}{state}")
+        record_updates.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} was {self.done}{state}")
         if not self.then_start:
             return
         problems = blockers(start_problems(world.cluster, world.cluster.vms[self.vm]))
@@ -132,7 +132,7 @@ def begin_import(
 ) -> TaskId:
     """Add a VM to the cluster. Its files are copied first if necessary."""
     vm = registered(world, machine)
-    task = register.open_task(world, kind, vm, vm.owner, Phase.COPYING_FILES)
+    task = record_updates.open_task(world, kind, vm, vm.owner, Phase.COPYING_FILES)
     world.cluster.put(replace(world.cluster.tasks[task], origin=origin))
     files = tuple(disk for snapshot in vm.snapshots for disk in snapshot.disks) + vm.disks
     log_start(world, vm, task)
@@ -174,7 +174,7 @@ def registered(world: World, machine: VirtualMachine) -> VirtualMachine:
     for lun in _luns_of(vm):
         if is_unused(cluster, lun):
             cluster.put(replace(cluster.luns[lun], use=LunUse.VM, owner=vm.owner))
-    register.add_vm(world, vm)
+    record_updates.add_vm(world, vm)
     for disk, size in files_with_sizes(vm):
         storage_growth.occupy_beside(world, disk, size)
     world.pending.vm_changed(vm.id)
@@ -194,14 +194,14 @@ def _mark_original(world: World, machine: VirtualMachine) -> None:
     for vm in list(world.cluster.vms.values()):
         if not vm.guest.identity and vm.guid.lower() == wanted:
             guest = replace(vm.guest, identity=wanted, computer_name=computer_name_of(vm))
-            register.keep_vm(world, replace(vm, guest=guest))
+            record_updates.keep_vm(world, replace(vm, guest=guest))
 
 
 def _undo_import(world: World, procedure: ImportProcedure, state: TaskState, how: str) -> None:
     procedure.close_flow(world)
     vm = world.cluster.vms[procedure.vm]
     _, action = _VERBS[world.cluster.tasks[procedure.task].kind]
-    register.end_task(world, procedure.task, state, f"{action} {vm.name} {how}")
+    record_updates.end_task(world, procedure.task, state, f"{action} {vm.name} {how}")
     remove(world, vm, deletes_files=True)
     for lun in _luns_of(vm):
         if is_unused(world.cluster, lun):
@@ -212,7 +212,7 @@ def remove(world: World, vm: VirtualMachine, *, deletes_files: bool) -> None:
     """Delete a VM. Its files are deleted or become detached disks, and its pass-through LUNs become available."""
     cluster = world.cluster
     frozen = vm.checkpoint_disks
-    register.remove_vm(world, vm.id)
+    record_updates.remove_vm(world, vm.id)
     for snapshot in vm.snapshots:
         if snapshot.disks:
             storage_growth.occupy_beside(world, snapshot.disks[0], -snapshot.memory_bytes)
@@ -270,7 +270,7 @@ def _record_export(world: World, request: RecordExport) -> None:
 @handles(SetTemplate)
 def _set_template(world: World, request: SetTemplate) -> None:
     vm = replace(world.cluster.vms[request.vm], is_template=request.is_template)
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     kind = "a template" if vm.is_template else "a virtual machine"
     world.log_event("template", f"{vm.name} was converted to {kind}", vm=vm.id, node=vm.owner)
 
@@ -279,7 +279,7 @@ def _set_template(world: World, request: SetTemplate) -> None:
 def _generalise(world: World, request: Generalise) -> TaskId:
     """Run Sysprep, which ends with a shutdown."""
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, guest=replace(vm.guest, identity="", computer_name="")))
+    record_updates.keep_vm(world, replace(vm, guest=replace(vm.guest, identity="", computer_name="")))
     world.log_event(
         "generalised", f"The guest of {vm.name} was generalized and is shutting down", vm=vm.id, node=vm.owner
     )

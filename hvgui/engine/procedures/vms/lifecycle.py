@@ -27,18 +27,18 @@ from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.knowledge.figures import with_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.engine.cluster_service import group_sets, storage_site_timer
 from hvgui.engine.procedures.vms import automatic_checkpoints
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.storage import transfers
-from hvgui.requests.checks.equipment import hears_shutdown
 from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
+from hvgui.requests.checks.vm_feature_warnings import hears_shutdown
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.lifecycle import (
     DeleteSavedState,
@@ -65,7 +65,7 @@ def start(world: World, vm_id: VmId) -> TaskId:
     if vm.task is not None and is_started_for_others(world.cluster, vm):
         return vm.task
     phase, step, held_bytes = first_step_of_start(world, vm)
-    task = register.open_task(world, TaskKind.START, vm, vm.owner, phase, reserved_bytes=held_bytes)
+    task = record_updates.open_task(world, TaskKind.START, vm, vm.owner, phase, reserved_bytes=held_bytes)
     procedure = Start(**procedure_fields(world, task, vm, vm.owner), step=step)
     begin_start(world, procedure, world.cluster.vms[vm_id])
     return task
@@ -86,7 +86,7 @@ def first_step_of_start(world: World, vm: VirtualMachine) -> tuple[Phase, StartS
         return Phase.WAITING_FOR_MEMORY, StartStep.WAITING, 0
     if vm.state is VmState.SAVED:
         return Phase.READING, StartStep.READING, 0
-    if vm.highly_available and not register.has_boot_slot(world, vm.owner):
+    if vm.highly_available and not record_updates.has_boot_slot(world, vm.owner):
         return Phase.WAITING_TO_START, StartStep.QUEUED, vm.memory_bytes
     return Phase.STARTING, StartStep.BOOTING, 0
 
@@ -94,7 +94,7 @@ def first_step_of_start(world: World, vm: VirtualMachine) -> tuple[Phase, StartS
 def shut_down(world: World, vm_id: VmId) -> TaskId:
     """Shut down the guest of a VM."""
     vm = world.cluster.vms[vm_id]
-    task = register.open_task(world, TaskKind.SHUT_DOWN, vm, vm.owner, Phase.SHUTTING_DOWN)
+    task = record_updates.open_task(world, TaskKind.SHUT_DOWN, vm, vm.owner, Phase.SHUTTING_DOWN)
     procedure = ShutDown(**procedure_fields(world, task, vm, vm.owner))
     begin_shut_down(world, procedure, world.cluster.vms[vm_id])
     return task
@@ -103,7 +103,7 @@ def shut_down(world: World, vm_id: VmId) -> TaskId:
 def save(world: World, vm_id: VmId) -> TaskId:
     """Save the memory of a VM to its disk."""
     vm = world.cluster.vms[vm_id]
-    task = register.open_task(world, TaskKind.SAVE, vm, vm.owner, Phase.SAVING)
+    task = record_updates.open_task(world, TaskKind.SAVE, vm, vm.owner, Phase.SAVING)
     procedure = Save(**procedure_fields(world, task, vm, vm.owner))
     begin_save(world, procedure, world.cluster.vms[vm_id])
     return task
@@ -126,7 +126,7 @@ def _turn_off(world: World, request: TurnOffVm) -> TaskId | None:
     if vm.task is not None:
         world.procedures[vm.task].turned_off(world)
     else:
-        register.stop_vm(world, vm, VmState.OFF)
+        record_updates.stop_vm(world, vm, VmState.OFF)
         world.log_event("turned-off", f"{vm.name} was turned off", Level.WARNING, vm=vm.id, node=vm.owner)
         world.pending.capacity_freed(vm.owner)
     # A start that had yet to begin is only canceled.
@@ -137,14 +137,14 @@ def _turn_off(world: World, request: TurnOffVm) -> TaskId | None:
 @handles(PauseVm)
 def _pause(world: World, request: PauseVm) -> None:
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, state=VmState.PAUSED))
+    record_updates.keep_vm(world, replace(vm, state=VmState.PAUSED))
     world.log_event("paused", f"{vm.name} was paused", vm=vm.id, node=vm.owner)
 
 
 @handles(ResumeVm)
 def _resume(world: World, request: ResumeVm) -> None:
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, state=VmState.RUNNING))
+    record_updates.keep_vm(world, replace(vm, state=VmState.RUNNING))
     # It may have lost disks since.
     world.pending.vm_changed(vm.id)
     world.log_event("vm-resumed", f"{vm.name} was resumed", vm=vm.id, node=vm.owner)
@@ -153,12 +153,12 @@ def _resume(world: World, request: ResumeVm) -> None:
 @handles(ResetVm)
 def _reset(world: World, request: ResetVm) -> None:
     vm = world.cluster.vms[request.vm]
-    register.stop_vm(world, vm, VmState.OFF)
-    restarted = register.power_on(world, world.cluster.vms[vm.id], VmState.RUNNING)
+    record_updates.stop_vm(world, vm, VmState.OFF)
+    restarted = record_updates.power_on(world, world.cluster.vms[vm.id], VmState.RUNNING)
     lacking_bytes = -world.cluster.free_bytes_on(vm.owner)
     if lacking_bytes > 0:
         # Smart paging provides the memory from disk until other VMs have released some.
-        register.keep_vm(world, replace(restarted, assigned_bytes=restarted.assigned_bytes - lacking_bytes))
+        record_updates.keep_vm(world, replace(restarted, assigned_bytes=restarted.assigned_bytes - lacking_bytes))
     world.pending.vm_changed(vm.id)
     world.log_event("reset", f"{vm.name} was reset", Level.WARNING, vm=vm.id, node=vm.owner)
 
@@ -166,7 +166,7 @@ def _reset(world: World, request: ResetVm) -> None:
 @handles(DeleteSavedState)
 def _delete_saved_state(world: World, request: DeleteSavedState) -> None:
     vm = world.cluster.vms[request.vm]
-    register.stop_vm(world, vm, VmState.OFF)
+    record_updates.stop_vm(world, vm, VmState.OFF)
     world.log_event("saved-state-deleted", f"The saved state of {vm.name} was deleted", vm=vm.id, node=vm.owner)
 
 
@@ -209,7 +209,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         """End the task, because the VM is running."""
         vm = world.cluster.vms[self.vm]
         node = world.cluster.nodes[vm.owner].name
-        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} is running on {node}")
+        record_updates.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} is running on {node}")
 
     @property
     def waits_to_start(self) -> bool:
@@ -223,7 +223,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         if self.step is StartStep.IN_TURN:
             _start_in_turn(world, self)
             return
-        register.release(world, self.task)
+        record_updates.release(world, self.task)
         self.room_made(world)
 
     def room_made(self, world: World) -> None:
@@ -234,7 +234,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
             _stop_waiting(world, self, f"Starting {vm.name} failed: {problems[0].message}")
             return
         restores = vm.state is VmState.SAVED
-        register.enter(world, self.task, Phase.READING if restores else Phase.STARTING)
+        record_updates.enter(world, self.task, Phase.READING if restores else Phase.STARTING)
         step = StartStep.READING if restores else StartStep.BOOTING
         _power_on(world, replace(self, step=step), world.cluster.vms[vm.id])
 
@@ -248,22 +248,22 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
             _retry_start(world, self)
             return
         if self.step is StartStep.READING:
-            register.stop_vm(world, vm, VmState.SAVED)
+            record_updates.stop_vm(world, vm, VmState.SAVED)
             text = f"Restoring {vm.name} failed because {cause}. The saved state is still available"
         else:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
             text = f"Starting {vm.name} failed because {cause}"
-        register.end_task(world, self.task, TaskState.FAILED, text)
+        record_updates.end_task(world, self.task, TaskState.FAILED, text)
         _retry_start(world, self)
 
     def turned_off(self, world: World) -> None:
         name = world.cluster.vms[self.vm].name
         if self.step in _NOT_BEGUN:
-            register.end_task(world, self.task, TaskState.CANCELLED, f"Starting {name} was canceled")
+            record_updates.end_task(world, self.task, TaskState.CANCELLED, f"Starting {name} was canceled")
             return
         _close_flow(world, self.flow)
-        register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
-        register.end_task(world, self.task, TaskState.CANCELLED, f"{name} was turned off while it was starting")
+        record_updates.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+        record_updates.end_task(world, self.task, TaskState.CANCELLED, f"{name} was turned off while it was starting")
 
     def storage_lost(self, world: World, cause: str) -> None:
         if self.step in _NOT_BEGUN:
@@ -271,10 +271,12 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         _close_flow(world, self.flow)
         vm = world.cluster.vms[self.vm]
         reading = self.step is StartStep.READING
-        register.stop_vm(world, vm, VmState.SAVED if reading else VmState.OFF)
+        record_updates.stop_vm(world, vm, VmState.SAVED if reading else VmState.OFF)
         outcome = "The saved state is still available" if reading else "The virtual machine is off"
         doing = "Restoring" if reading else "Starting"
-        register.end_task(world, self.task, TaskState.FAILED, f"{doing} {vm.name} failed because {cause}. {outcome}")
+        record_updates.end_task(
+            world, self.task, TaskState.FAILED, f"{doing} {vm.name} failed because {cause}. {outcome}"
+        )
         _retry_start(world, self)
 
     def storage_changed(self, world: World) -> None:
@@ -284,7 +286,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
 def _retry_start(world: World, procedure: Start) -> None:
     """Let the cluster start the VM again, because a failure interrupted it."""
     if world.cluster.vms[procedure.vm].state in (VmState.OFF, VmState.SAVED):
-        register.start_again(world, procedure.vm)
+        record_updates.start_again(world, procedure.vm)
 
 
 def begin_start(world: World, procedure: Start, vm: VirtualMachine) -> None:
@@ -315,10 +317,10 @@ def begin_start(world: World, procedure: Start, vm: VirtualMachine) -> None:
 def _start_in_turn(world: World, procedure: Start) -> None:
     """Start a VM once the earlier sets have started. It keeps waiting while its node is at its limit of starts."""
     vm = world.cluster.vms[procedure.vm]
-    if vm.state is VmState.OFF and not register.has_boot_slot(world, vm.owner):
+    if vm.state is VmState.OFF and not record_updates.has_boot_slot(world, vm.owner):
         return
     if vm.memory_bytes > world.cluster.free_bytes_on(vm.owner):
-        register.enter(world, procedure.task, Phase.WAITING_FOR_MEMORY)
+        record_updates.enter(world, procedure.task, Phase.WAITING_FOR_MEMORY)
         begin_start(world, replace(procedure, step=StartStep.WAITING), vm)
     else:
         procedure.room_made(world)
@@ -335,16 +337,16 @@ def _give_up_waiting(world: World, procedure: Start) -> None:
 
 
 def _stop_waiting(world: World, procedure: Procedure, text: str) -> None:
-    register.end_task(world, procedure.task, TaskState.FAILED, text)
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, text)
 
 
 def _power_on(world: World, procedure: Start, vm: VirtualMachine) -> None:
     if procedure.step is StartStep.BOOTING:
-        register.power_on(world, vm, VmState.STARTING)
+        record_updates.power_on(world, vm, VmState.STARTING)
         _log_step(world, procedure, "start-began", f"{vm.name} is starting")
-        keep_until(world, procedure, register.begin_boot(world, procedure.task, world.cluster.vms[vm.id]))
+        keep_until(world, procedure, record_updates.begin_boot(world, procedure.task, world.cluster.vms[vm.id]))
         return
-    vm = register.power_on(world, vm, VmState.RESTORING)
+    vm = record_updates.power_on(world, vm, VmState.RESTORING)
     _log_step(world, procedure, "start-began", f"{vm.name} is being restored from its saved state")
     transfers.transfer_state(world, procedure, vm)
 
@@ -352,7 +354,7 @@ def _power_on(world: World, procedure: Start, vm: VirtualMachine) -> None:
 def _finish_start(world: World, procedure: Start) -> None:
     _close_flow(world, procedure.flow)
     vm = replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING)
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     procedure.report_running(world)
     storage_site_timer.check_storage_site(world, vm.id)
 
@@ -365,9 +367,9 @@ class ShutDown(Procedure, frozen=True, kw_only=True, tag="shut-down"):
 
     def timer(self, world: World) -> None:
         vm = world.cluster.vms[self.vm]
-        register.stop_vm(world, vm, VmState.OFF)
+        record_updates.stop_vm(world, vm, VmState.OFF)
         if automatic_checkpoints.merge_after_stop(world, vm.id, MergeAfterShutdown) is None:
-            register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} has shut down")
+            record_updates.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} has shut down")
         else:
             world.pending.capacity_freed(vm.owner)
 
@@ -385,14 +387,14 @@ class MergeAfterShutdown(MergeProcedure, frozen=True, kw_only=True, tag="merge-a
         name = world.cluster.vms[self.vm].name
         if state is TaskState.SUCCEEDED:
             text = "Its automatic checkpoint was merged"
-        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{name} has shut down. {text}")
+        record_updates.end_task(world, self.task, TaskState.SUCCEEDED, f"{name} has shut down. {text}")
 
 
 def begin_shut_down(world: World, procedure: ShutDown, vm: VirtualMachine) -> None:
     """Begin to shut down a guest."""
-    register.keep_vm(world, replace(vm, state=VmState.STOPPING))
+    record_updates.keep_vm(world, replace(vm, state=VmState.STOPPING))
     _log_step(world, procedure, "shut-down-began", f"{vm.name} is shutting down")
-    keep_until(world, procedure, register.shutdown_seconds(world, vm))
+    keep_until(world, procedure, record_updates.shutdown_seconds(world, vm))
 
 
 # Saving
@@ -416,8 +418,8 @@ class Save(Procedure, frozen=True, kw_only=True, tag="save"):
             self._flush(world)
             return
         vm = world.cluster.vms[self.vm]
-        register.stop_vm(world, vm, VmState.SAVED)
-        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} was saved")
+        record_updates.stop_vm(world, vm, VmState.SAVED)
+        record_updates.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} was saved")
 
     def flow_ended(self, world: World) -> None:
         self._flush(world)
@@ -441,7 +443,7 @@ class Save(Procedure, frozen=True, kw_only=True, tag="save"):
 
 def begin_save(world: World, procedure: Save, vm: VirtualMachine) -> None:
     """Stop a VM and begin to save its memory."""
-    register.keep_vm(world, replace(vm, state=VmState.SAVING))
+    record_updates.keep_vm(world, replace(vm, state=VmState.SAVING))
     _log_step(world, procedure, "save-began", f"{vm.name} is being saved")
     transfers.transfer_state(world, procedure, vm)
 
@@ -456,15 +458,15 @@ def _close_flow(world: World, flow: int | None) -> None:
 
 def _fail_without_storage(world: World, procedure: Procedure, cause: str, doing: str) -> None:
     """Pause the VM until it can access its disks."""
-    register.stop_critical(world, procedure.vm, cause)
-    register.end_task(world, procedure.task, TaskState.FAILED, f"{doing} failed because {cause}")
+    record_updates.stop_critical(world, procedure.vm, cause)
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, f"{doing} failed because {cause}")
 
 
 def _fail_with_node(world: World, procedure: Procedure, node: NodeId, doing: str) -> None:
-    register.lose_vm(world, procedure.vm)
+    record_updates.lose_vm(world, procedure.vm)
     record = world.cluster.nodes[node]
     text = f"{doing} failed because {record.name} {record.fate}, together with the virtual machine"
-    register.end_task(world, procedure.task, TaskState.FAILED, text)
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, text)
 
 
 def _log_step(world: World, procedure: Procedure, code: str, text: str) -> None:

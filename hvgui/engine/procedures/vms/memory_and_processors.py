@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.rules.knowledge.corrections import resized, with_vm_size
+from hvgui.cluster.rules.knowledge.corrected_records import resized, with_vm_size
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.procedures.vms import automatic_checkpoints
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.checks.memory_checks import resizes_while_running, rounded_settings
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetClients, SetLoad, SetMemory, SetProcessors
@@ -26,7 +26,7 @@ def set_memory(world: World, request: SetMemory) -> None:
     if resizes_while_running(world.cluster, vm) and not settings.dynamic:
         vm = replace(vm, assigned_bytes=settings.startup_bytes)
         world.pending.capacity_freed(vm.owner)
-    register.keep_vm(world, resized(vm, settings))
+    record_updates.keep_vm(world, resized(vm, settings))
     # It may now be able to release more memory for a waiting VM.
     world.retry_failed_vms()
     summary = f"{format_bytes(settings.startup_bytes)} startup memory"
@@ -44,7 +44,7 @@ def set_processors(world: World, request: SetProcessors) -> None:
     vm = world.cluster.vms[request.vm]
     requested = request.scheduling
     vm = replace(vm, processor_compatibility=request.compatibility, minimum_features=request.minimum_features)
-    register.keep_vm(world, replace(vm, vcpus=request.vcpus, scheduling=requested))
+    record_updates.keep_vm(world, replace(vm, vcpus=request.vcpus, scheduling=requested))
     text = (
         f"The processor settings of {vm.name} were changed: {request.vcpus} virtual processors, weight "
         f"{requested.weight}, reserve {requested.reserve_percent} %, limit {requested.limit_percent} %"
@@ -58,7 +58,7 @@ def resize(world: World, request: ResizeVm) -> None:
     automatic_checkpoints.delete_after_stop(world, request.vm)
     vm = world.cluster.vms[request.vm]
     vm = with_vm_size(vm, request.rounded_bytes(vm), request.vcpus)
-    register.keep_vm(world, register.take_automatic_checkpoint(world, vm))
+    record_updates.keep_vm(world, record_updates.take_automatic_checkpoint(world, vm))
     world.pending.capacity_freed(vm.owner)
     world.pending.placement_changed()
     size = f"{format_bytes(vm.memory.settings.startup_bytes)} startup memory and {vm.vcpus} virtual processors"
@@ -69,12 +69,12 @@ def resize(world: World, request: ResizeVm) -> None:
 def _set_load(world: World, request: SetLoad) -> None:
     vm = world.cluster.vms[request.vm]
     vm = replace(vm, load=request.load.in_place_of(vm.load))
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     world.log_event("load-changed", f"The load of {vm.name} was changed", vm=vm.id, node=vm.owner)
 
 
 @handles(SetClients)
 def _set_clients(world: World, request: SetClients) -> None:
     vm = replace(world.cluster.vms[request.vm], clients=request.clients)
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     world.log_event("clients-changed", f"The clients of {vm.name} were changed", vm=vm.id, node=vm.owner)

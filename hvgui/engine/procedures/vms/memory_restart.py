@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import TaskId
 from hvgui.engine.procedures.vms import automatic_checkpoints, lifecycle
 from hvgui.engine.procedures.vms.memory_and_processors import set_memory
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, procedure_fields
 from hvgui.requests.checks.memory_checks import rounded_settings
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 def _restart(world: World, request: RestartWithMemory) -> TaskId:
     cluster = world.cluster
     vm = cluster.vms[request.vm]
-    task = register.open_task(world, TaskKind.MEMORY_RESTART, vm, vm.owner, Phase.SHUTTING_DOWN)
+    task = record_updates.open_task(world, TaskKind.MEMORY_RESTART, vm, vm.owner, Phase.SHUTTING_DOWN)
     cluster.put(replace(cluster.tasks[task], new_memory=rounded_settings(vm, request.settings)))
     procedure = ShutDownForMemory(**procedure_fields(world, task, vm, vm.owner))
     lifecycle.begin_shut_down(world, procedure, cluster.vms[vm.id])
@@ -48,7 +48,7 @@ class ShutDownForMemory(lifecycle.ShutDown, frozen=True, kw_only=True, tag="shut
 
     def timer(self, world: World) -> None:
         cluster = world.cluster
-        register.stop_vm(world, cluster.vms[self.vm], VmState.OFF)
+        record_updates.stop_vm(world, cluster.vms[self.vm], VmState.OFF)
         world.pending.capacity_freed(self.target)
         settings = cluster.tasks[self.task].new_memory
         if settings is not None:
@@ -75,14 +75,14 @@ def _start_again(world: World, procedure: Procedure) -> None:
     lifecycle.start_earlier_sets(world, vm.id)
     phase, step, held_bytes = lifecycle.first_step_of_start(world, vm)
     world.cluster.put(replace(world.cluster.tasks[procedure.task], reserved_bytes=held_bytes))
-    register.enter(world, procedure.task, phase)
+    record_updates.enter(world, procedure.task, phase)
     start = StartWithMemory(**procedure_fields(world, procedure.task, vm, vm.owner), step=step)
     lifecycle.begin_start(world, start, world.cluster.vms[vm.id])
 
 
 def _leave_off(world: World, procedure: Procedure, why: str) -> None:
     text = f"{world.cluster.vms[procedure.vm].name} was shut down, and didn't start again. {why}"
-    register.end_task(world, procedure.task, TaskState.FAILED, text)
+    record_updates.end_task(world, procedure.task, TaskState.FAILED, text)
 
 
 class StartWithMemory(lifecycle.Start, frozen=True, kw_only=True, tag="start-with-memory"):
@@ -92,6 +92,8 @@ class StartWithMemory(lifecycle.Start, frozen=True, kw_only=True, tag="start-wit
         name = world.cluster.vms[self.vm].name
         if world.cluster.tasks[self.task].new_memory is None:
             text = f"The change was canceled. {name} keeps its settings"
-            register.end_task(world, self.task, TaskState.CANCELLED, text)
+            record_updates.end_task(world, self.task, TaskState.CANCELLED, text)
         else:
-            register.end_task(world, self.task, TaskState.SUCCEEDED, f"{name} is running with its new memory settings")
+            record_updates.end_task(
+                world, self.task, TaskState.SUCCEEDED, f"{name} is running with its new memory settings"
+            )

@@ -11,9 +11,9 @@ from hvgui.cluster.records.events import EventDetails
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
 from hvgui.cluster.records.vms import computer_name_of, discs_to_eject, with_discs
-from hvgui.cluster.rules.knowledge.earlier_gaps import with_coded_doubt
+from hvgui.cluster.rules.knowledge.legacy_gaps import with_coded_doubt
 from hvgui.cluster.rules.vms.vm_hardware import dvd_slots_of
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.vms.settings import (
     ChangeTags,
@@ -50,7 +50,7 @@ def rename(world: World, request: RenameVm) -> None:
 
     snapshots = tuple(map(with_named_guest, vm.snapshots))
     role = "" if request.role_after(vm) == request.name else request.role_after(vm)
-    register.keep_vm(world, replace(vm, name=request.name, role=role, guest=named(vm.guest), snapshots=snapshots))
+    record_updates.keep_vm(world, replace(vm, name=request.name, role=role, guest=named(vm.guest), snapshots=snapshots))
     details = EventDetails(vms=(vm.id,), former_name=vm.name)
     world.log_event("vm-renamed", f"{vm.name} was renamed to {request.name}", vm=vm.id, node=vm.owner, details=details)
 
@@ -59,7 +59,7 @@ def rename(world: World, request: RenameVm) -> None:
 def _change_tags(world: World, request: ChangeTags) -> None:
     vm = world.cluster.vms[request.vm]
     tags = request.tags_after(vm.tags)
-    register.keep_vm(world, replace(vm, tags=tags))
+    record_updates.keep_vm(world, replace(vm, tags=tags))
     listed = ", ".join(tags) if tags else "empty"
     world.log_event("tags-changed", f"The tags of {vm.name} are now {listed}", vm=vm.id, node=vm.owner)
 
@@ -75,7 +75,7 @@ def install_integration_services(world: World, request: InstallIntegrationServic
     guest = replace(vm.guest, components_at_restart=True)
     # What didn't answer on the real cluster says nothing about the guest any more.
     reported = replace(vm.reported, heartbeat=None, silent_services=())
-    register.keep_vm(world, replace(vm, guest=guest, reported=reported))
+    record_updates.keep_vm(world, replace(vm, guest=guest, reported=reported))
     text = f"Integration services were installed in {vm.name}. They are used after the next restart"
     world.log_event("integration-services-installed", text, vm=vm.id, node=vm.owner)
 
@@ -84,7 +84,7 @@ def install_integration_services(world: World, request: InstallIntegrationServic
 def set_notes(world: World, request: SetNotes) -> None:
     """Change the notes."""
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(with_coded_doubt(vm), notes=request.notes))
+    record_updates.keep_vm(world, replace(with_coded_doubt(vm), notes=request.notes))
     world.log_event("notes-changed", f"The notes of {vm.name} were changed", vm=vm.id, node=vm.owner)
 
 
@@ -102,7 +102,7 @@ def set_dvd_drive(world: World, request: SetDvdDrive) -> None:
     if image is not None and vm.dvd_slots == ():
         # The real VM gets a drive for the disc, whose slot no disk can have afterward.
         changed = replace(changed, dvd_slots=dvd_slots_of(replace(changed, dvd_slots=None)))
-    register.keep_vm(world, changed)
+    record_updates.keep_vm(world, changed)
     # A VM that found no node for its disc may find one now.
     world.retry_failed_vms()
     if image is None:
@@ -120,7 +120,7 @@ def set_dvd_drive(world: World, request: SetDvdDrive) -> None:
 def set_start_order(world: World, request: SetStartOrder) -> None:
     """Change the start order. It applies from the next start on."""
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, start_order=request.order))
+    record_updates.keep_vm(world, replace(vm, start_order=request.order))
     text = f"The start order of {vm.name} was changed. The first device is its {label(request.order[0])}"
     world.log_event("start-order-set", text, vm=vm.id, node=vm.owner)
 
@@ -129,7 +129,7 @@ def set_start_order(world: World, request: SetStartOrder) -> None:
 def set_integration_services(world: World, request: SetIntegrationServices) -> None:
     """Turn integration services on and off."""
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, services_off=request.off))
+    record_updates.keep_vm(world, replace(vm, services_off=request.off))
     names = ", ".join(service.value for service in request.off) or "none"
     text = f"The integration services of {vm.name} were changed. Turned off: {names}"
     world.log_event("integration-services-set", text, vm=vm.id, node=vm.owner)
@@ -140,7 +140,7 @@ def set_automatic_actions(world: World, request: SetAutomaticActions) -> None:
     """Change what happens when the node starts or shuts down."""
     vm = world.cluster.vms[request.vm]
     actions = AutomaticActions(request.start, request.delay_seconds, request.stop)
-    register.keep_vm(world, replace(vm, automatic=actions))
+    record_updates.keep_vm(world, replace(vm, automatic=actions))
     text = (
         f"The automatic actions of {vm.name} were changed. Start: {label(request.start)}. Stop: {label(request.stop)}"
     )
@@ -150,7 +150,7 @@ def set_automatic_actions(world: World, request: SetAutomaticActions) -> None:
 @handles(UpdateVmVersion)
 def _update_version(world: World, request: UpdateVmVersion) -> None:
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, version=0.0))
+    record_updates.keep_vm(world, replace(vm, version=0.0))
     text = f"{vm.name} has configuration version {world.cluster.profile.vm_version:.1f}"
     world.log_event("vm-version-updated", text, vm=vm.id, node=vm.owner)
 
@@ -158,7 +158,7 @@ def _update_version(world: World, request: UpdateVmVersion) -> None:
 @handles(SetCheckpointType)
 def _set_checkpoint_type(world: World, request: SetCheckpointType) -> None:
     vm = world.cluster.vms[request.vm]
-    register.keep_vm(world, replace(vm, checkpoints=request.checkpoints))
+    record_updates.keep_vm(world, replace(vm, checkpoints=request.checkpoints))
     text = f"The checkpoint type of {vm.name} was changed to {label(request.checkpoints)}"
     world.log_event("checkpoint-type-set", text, vm=vm.id, node=vm.owner)
 
@@ -167,6 +167,6 @@ def _set_checkpoint_type(world: World, request: SetCheckpointType) -> None:
 def _set_domain_controller(world: World, request: SetDomainController) -> None:
     vm = world.cluster.vms[request.vm]
     guest = replace(vm.guest, is_domain_controller=request.is_domain_controller)
-    register.keep_vm(world, replace(vm, guest=guest))
+    record_updates.keep_vm(world, replace(vm, guest=guest))
     text = "is a domain controller" if request.is_domain_controller else "isn't a domain controller"
     world.log_event("domain-controller-set", f"The guest of {vm.name} {text}", vm=vm.id, node=vm.owner)

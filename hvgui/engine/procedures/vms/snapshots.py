@@ -41,16 +41,16 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
-from hvgui.cluster.rules.knowledge.corrections import with_demand
+from hvgui.cluster.rules.knowledge.corrected_records import with_demand
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, merging_offload
 from hvgui.cluster.rules.storage.storage_access import Access, disk_access
 from hvgui.cluster.rules.vms.new_checkpoint import disks_above_snapshot, with_new_checkpoint
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.procedures.storage import disks
-from hvgui.engine.state import register
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.storage import growth as storage_growth
@@ -101,7 +101,7 @@ class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snap
         _abort_snapshot(world, self, TaskState.CANCELLED, "was canceled. No files were created")
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        register.lose_vm(world, self.vm)
+        record_updates.lose_vm(world, self.vm)
         record = world.cluster.nodes[node]
         _abort_snapshot(
             world,
@@ -122,7 +122,7 @@ def _abort_snapshot(world: World, procedure: TakeSnapshotProcedure, state: TaskS
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
     text = f"Taking a {in_terms_of(world.cluster.profile, 'snapshot')} of {world.cluster.vms[procedure.vm].name} {how}"
-    register.end_task(world, procedure.task, state, text)
+    record_updates.end_task(world, procedure.task, state, text)
 
 
 def take_snapshot(world: World, vm_id: VmId, name: str, then_apply: int = 0) -> TaskId | None:
@@ -141,7 +141,7 @@ def take_snapshot(world: World, vm_id: VmId, name: str, then_apply: int = 0) -> 
             apply(world, vm_id, then_apply)
         return None
     kind = TaskKind.APPLY_SNAPSHOT if then_apply else TaskKind.SNAPSHOT
-    task = register.open_task(world, kind, vm, vm.owner, Phase.SAVING)
+    task = record_updates.open_task(world, kind, vm, vm.owner, Phase.SAVING)
     procedure = TakeSnapshotProcedure(
         **procedure_fields(world, task, vm, vm.owner),
         name=full_name,
@@ -179,14 +179,14 @@ def _finish_snapshot(world: World, procedure: TakeSnapshotProcedure) -> None:
     if procedure.then_apply:
         world.log_event("snapshot-taken", text, vm=vm.id, node=vm.owner, task=procedure.task)
         text = apply(world, vm.id, procedure.then_apply)
-    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
+    record_updates.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
 
 
 def _freeze(world: World, vm: VirtualMachine, name: str, memory_bytes: int) -> None:
     """Add a snapshot that keeps the VM's present disks, and give the VM new differencing disks on top of them."""
     if any(not disk.path for disk in vm.disks):
         vm = replace(vm, disks=tuple(disks.with_path(world, vm, disk) for disk in vm.disks))
-    register.keep_vm(world, with_new_checkpoint(vm, name, world.now_ns, memory_bytes))
+    record_updates.keep_vm(world, with_new_checkpoint(vm, name, world.now_ns, memory_bytes))
     for disk in vm.disks[:1]:
         occupy_files(world, disk, memory_bytes)
 
@@ -199,7 +199,7 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
     vm = world.cluster.vms[vm_id]
     snapshot = by_id(vm.snapshots)[snapshot_id]
     if vm.state.holds_memory:
-        register.stop_vm(world, vm, VmState.OFF)
+        record_updates.stop_vm(world, vm, VmState.OFF)
         world.pending.capacity_freed(vm.owner)
     for disk in added_since(vm):
         disks.detach(world, vm_id, disk.slot, delete_file=False)
@@ -224,7 +224,7 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
         last_snapshot=number,
     )
     # If it was based on a deleted snapshot, nothing depends on that snapshot anymore.
-    register.keep_vm(world, _with_settings(world.cluster, _without_leaves(world, restored), snapshot.held))
+    record_updates.keep_vm(world, _with_settings(world.cluster, _without_leaves(world, restored), snapshot.held))
     world.pending.vm_changed(vm_id)
     text = f"{vm.name} was returned to '{snapshot.name}' and is {label(restored.state)}. Start it to continue"
     world.log_event("snapshot-applied", text, vm=vm.id, node=vm.owner)
@@ -279,7 +279,7 @@ def rename(world: World, vm_id: VmId, snapshot_id: int, name: str) -> None:
     changed = tuple(
         replace(snapshot, name=name.strip()) if snapshot.id == snapshot_id else snapshot for snapshot in vm.snapshots
     )
-    register.keep_vm(world, replace(vm, snapshots=changed))
+    record_updates.keep_vm(world, replace(vm, snapshots=changed))
     text = (
         f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{before}' of {vm.name} was renamed to '{name.strip()}'"
     )
@@ -305,7 +305,7 @@ def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> Non
         for snapshot in vm.snapshots
     )
     pruned_vm = _without_leaves(world, replace(vm, snapshots=marked))
-    register.keep_vm(world, pruned_vm)
+    record_updates.keep_vm(world, pruned_vm)
     world.pending.vm_changed(vm_id)
     more = f" and {len(deleted) - 1} below it" if len(deleted) > 1 else ""
     remark = ". Its files will be merged" if any(snapshot.is_deleted for snapshot in pruned_vm.snapshots) else ""
@@ -381,7 +381,7 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
 
     def node_lost(self, world: World, node: NodeId) -> None:
         if world.cluster.vms[self.vm].state.holds_memory:
-            register.lose_vm(world, self.vm)
+            record_updates.lose_vm(world, self.vm)
         record = world.cluster.nodes[node]
         _end_merge(world, self, TaskState.FAILED, f"was interrupted because {record.name} {record.fate}")
 
@@ -393,7 +393,7 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
 
     def report_end(self, world: World, state: TaskState, text: str) -> None:
         """End the task. A merge that is only a part of its task goes on with the rest instead."""
-        register.end_task(world, self.task, state, text)
+        record_updates.end_task(world, self.task, state, text)
 
 
 def interrupt_merge(world: World, request: Request) -> None:
@@ -423,7 +423,7 @@ def _end_merge(world: World, procedure: MergeProcedure, state: TaskState, how: s
 def _mark_snapshot(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> None:
     vm = world.cluster.vms[vm_id]
     tree = tuple(replace(other, **marks) if other.id == snapshot else other for other in vm.snapshots)
-    register.keep_vm(world, replace(vm, snapshots=tree))
+    record_updates.keep_vm(world, replace(vm, snapshots=tree))
 
 
 # Starting a merge
@@ -478,7 +478,7 @@ def merge_now(world: World, request: MergeSnapshots) -> TaskId | None:
     """Start a merge on request, even if it was canceled before."""
     vm = world.cluster.vms[request.vm]
     vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
-    register.keep_vm(world, vm)
+    record_updates.keep_vm(world, vm)
     merging = next_merging(vm)
     return begin_merge(world, vm, merging) if merging is not None else None
 
@@ -499,9 +499,9 @@ def begin_merge(
     size = merging.moved_bytes
     task = vm.task
     if task is None:
-        task = register.open_task(world, TaskKind.MERGE, vm, vm.owner, Phase.MERGING)
+        task = record_updates.open_task(world, TaskKind.MERGE, vm, vm.owner, Phase.MERGING)
     else:
-        register.enter(world, task, Phase.MERGING)
+        record_updates.enter(world, task, Phase.MERGING)
     offload = _offload_of_merge(world, merging)
     procedure = kind(
         **procedure_fields(world, task, vm, vm.owner),
@@ -545,7 +545,7 @@ def _finish_merge(world: World, procedure: MergeProcedure) -> None:
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
     _book_merged_space(world, vm, merging)
-    register.keep_vm(world, _with_merged_files(vm, merging))
+    record_updates.keep_vm(world, _with_merged_files(vm, merging))
     text = f"The files of '{lower.name}' of {vm.name} were merged"
     procedure.report_end(world, TaskState.SUCCEEDED, text)
 

@@ -16,7 +16,7 @@ from hvgui.cluster.records.past_readings import ClusterFacts
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.rules.knowledge.earlier_gaps import with_coded_doubt
+from hvgui.cluster.rules.knowledge.legacy_gaps import with_coded_doubt
 from hvgui.cluster.values.ids import SanId
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.comparing.setting_facts import FAILOVER_SETTINGS

@@ -15,7 +15,7 @@ from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.storage import NodeDrive, San, Volume
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.corrections import (
+from hvgui.cluster.rules.knowledge.corrected_records import (
     memory_writes,
     with_copy_speeds,
     with_memory_writes,

@@ -26,15 +26,15 @@ from hvgui.cluster.records.past_readings import (
 from hvgui.cluster.records.snapshots import file_bytes
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
     rests_on_stand_in,
     vms_with_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.pool_capacity import capacity
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.facts import FIRST_STATE, Gaps, facts_of, is_use_known

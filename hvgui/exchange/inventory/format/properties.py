@@ -41,7 +41,7 @@ class Absence(enum.Enum):
         return self in (Absence.ESSENTIAL, Absence.NOT_ASKED)
 
 
-class Blank(enum.Enum):
+class BlankValueRule(enum.Enum):
     """How a property's blank values differ from the rule, by which null is absent and an empty list is a value."""
 
     ABSENT = "absent"
@@ -58,7 +58,7 @@ class InventoryProperty(msgspec.Struct, frozen=True, forbid_unknown_fields=True)
     absent: Absence | None = None
     unless: tuple[str, ...] = ()
     since: str = ""
-    blank: Blank | None = None
+    blank: BlankValueRule | None = None
     always: bool = False
     query: tuple[str, ...] = ()
     bad: tuple[str, ...] = ()

@@ -24,9 +24,9 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
+from hvgui.exchange.inventory.history.maintenance_events import MaintenanceEventKind, MaintenanceEvents
 from hvgui.exchange.inventory.history.measurements import Measurements
-from hvgui.exchange.inventory.history.night_logs import Happening, NightLogs
-from hvgui.exchange.inventory.history.night_turns import LoggedTurn, crashes_of, turns_of
+from hvgui.exchange.inventory.history.node_maintenance_times import LoggedNodeMaintenance, crashes_of, turns_of
 from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 
 _BREAK_SECONDS = 3 * 3600.0
@@ -43,7 +43,7 @@ _MISSING_STEP_NOTES = {
     "Server 2019 on, and for eight days.",
 }
 
-Evening = list[LoggedTurn]
+Evening = list[LoggedNodeMaintenance]
 
 
 def past_nights_of(
@@ -52,7 +52,7 @@ def past_nights_of(
     """Return the nights, the oldest first, and sentences on why there is none, or on the restarts since the last."""
     if not root.has("maintenanceEvents"):
         return (), NOT_COLLECTED
-    logs = NightLogs(root, nodes, measured.collected)
+    logs = MaintenanceEvents(root, nodes, measured.collected)
     evenings = _evenings(turns_of(logs, measured.series, has_pool=has_pool))
     for evening in evenings:
         _trust_doubtful_updates(evening, logs)
@@ -76,14 +76,14 @@ def _last_night_sentence(night: PastNight) -> str:
     return sentence if night.is_complete else f"{sentence} The logs have only part of it."
 
 
-def _trust_doubtful_updates(evening: Evening, logs: NightLogs) -> None:
+def _trust_doubtful_updates(evening: Evening, logs: MaintenanceEvents) -> None:
     """Count updates that may have needed the restart if that happened to several nodes, or to the only one."""
     if len({turn.node for turn in evening if turn.has_updates or turn.may_have_updates}) >= min(2, len(logs.nodes)):
         for turn in evening:
             turn.has_updates |= turn.may_have_updates
 
 
-def _why_no_night(logs: NightLogs) -> str:
+def _why_no_night(logs: MaintenanceEvents) -> str:
     unread = [node for node in logs.nodes if not logs.has_restarts_since(node, logs.read - 1)]
     if len(unread) == len(logs.nodes):
         return "No patch night is known, because the System log of no node was read. See the findings of the import."
@@ -98,7 +98,7 @@ def _why_no_night(logs: NightLogs) -> str:
 
 
 def _why_no_later_night(
-    logs: NightLogs, evenings: Sequence[Evening], crashes: Sequence[tuple[float, str]]
+    logs: MaintenanceEvents, evenings: Sequence[Evening], crashes: Sequence[tuple[float, str]]
 ) -> Iterator[str]:
     """Yield why the latest restart and the latest crash don't count, since users might mistake them for a night."""
     for evening in evenings[-1:]:
@@ -113,11 +113,11 @@ def _why_no_later_night(
         yield f"{node} started on {day} without having been shut down. That was a crash, not a patch night."
 
 
-def _names(turns: Sequence[LoggedTurn]) -> str:
+def _names(turns: Sequence[LoggedNodeMaintenance]) -> str:
     return list_names(list(dict.fromkeys(turn.node for turn in turns)), _MAX_NAMES)
 
 
-def _evenings(turns: Sequence[LoggedTurn]) -> list[Evening]:
+def _evenings(turns: Sequence[LoggedNodeMaintenance]) -> list[Evening]:
     evenings: list[Evening] = []
     for turn in sorted(turns, key=lambda turn: turn.start):
         if not evenings or turn.start > max(other.end for other in evenings[-1]) + _BREAK_SECONDS:
@@ -137,7 +137,7 @@ def _rounds(evenings: Sequence[Evening]) -> list[list[Evening]]:
     return rounds
 
 
-def _night(evenings: Sequence[Evening], logs: NightLogs, crashes: Sequence[tuple[float, str]]) -> PastNight:
+def _night(evenings: Sequence[Evening], logs: MaintenanceEvents, crashes: Sequence[tuple[float, str]]) -> PastNight:
     """Return the night of a round. Its steps are timed from its start, without the breaks between evenings."""
     turns = [turn for evening in evenings for turn in evening]
     steps: dict[str, list[PastStep]] = {}
@@ -175,19 +175,19 @@ def _night(evenings: Sequence[Evening], logs: NightLogs, crashes: Sequence[tuple
     )
 
 
-def _turn(node_turns: Sequence[LoggedTurn], steps: Sequence[PastStep]) -> PastTurn:
+def _turn(node_turns: Sequence[LoggedNodeMaintenance], steps: Sequence[PastStep]) -> PastTurn:
     unknown = tuple(step for step in NightStep if any(step in turn.unknown for turn in node_turns))
     is_typical = all(turn.has_updates and turn.restarts and not turn.was_staged for turn in node_turns)
     return PastTurn(node_turns[0].node, tuple(steps), unknown, node_turns[0].resync, is_typical)
 
 
-def _missing_step_notes(turns: Sequence[LoggedTurn]) -> Iterator[str]:
+def _missing_step_notes(turns: Sequence[LoggedNodeMaintenance]) -> Iterator[str]:
     for step, sentence in _MISSING_STEP_NOTES.items():
         if lacking := [turn for turn in turns if step in turn.unknown]:
             yield sentence.format(_names(lacking))
 
 
-def _unusual_notes(evenings: Sequence[Evening], logs: NightLogs) -> Iterator[str]:
+def _unusual_notes(evenings: Sequence[Evening], logs: MaintenanceEvents) -> Iterator[str]:
     turns = [turn for evening in evenings for turn in evening]
     if len(evenings) > 1:
         pause = sum(later[0].start - max(turn.end for turn in part) for part, later in pairwise(evenings))
@@ -205,10 +205,10 @@ def _unusual_notes(evenings: Sequence[Evening], logs: NightLogs) -> Iterator[str
     if idle := [turn for turn in turns if not turn.has_updates]:
         yield f"{_names(idle)} restarted without a sign of updates."
     for kind, opening in (
-        (Happening.UPDATE_FAILED, "An update failed on"),
-        (Happening.DRAIN_FAILED, "A drain failed on"),
+        (MaintenanceEventKind.UPDATE_FAILED, "An update failed on"),
+        (MaintenanceEventKind.DRAIN_FAILED, "A drain failed on"),
     ):
         if affected := [turn for turn in turns if logs.times(turn.node, kind, start=turn.start, end=turn.end)]:
             yield f"{opening} {_names(affected)}."
-    if logs.times("", Happening.RUN_STOPPED, start=turns[0].start, end=turns[-1].end + _BREAK_SECONDS):
+    if logs.times("", MaintenanceEventKind.RUN_STOPPED, start=turns[0].start, end=turns[-1].end + _BREAK_SECONDS):
         yield "Cluster-Aware Updating failed or was canceled."

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from functools import cache
 
-from hvgui.exchange.inventory.accounting.last_known import LAST_READ
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, Value, as_list, clean_text
 from hvgui.exchange.inventory.format.properties import FailedQuery, failed_queries, properties
+from hvgui.exchange.inventory.gaps_and_faults.last_known import LAST_READ
 from hvgui.exchange.inventory.merging.entries import JsonObject, entries_in, name_key, node_key, vm_key
 from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 

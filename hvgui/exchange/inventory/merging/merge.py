@@ -11,14 +11,14 @@ from collections.abc import Collection
 import msgspec
 
 from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, About
+from hvgui.cluster.rules.knowledge.gap_topics import TOPICS, GapScope
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.inventory.accounting.last_known import IS_LAST_KNOWN, LAST_READ, WHY_NOT_READ
-from hvgui.exchange.inventory.accounting.pending import IS_PARTIAL
 from hvgui.exchange.inventory.extent import ReadingExtent
 from hvgui.exchange.inventory.format.enumerations import VM_STATES
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject, as_list, clean_text
 from hvgui.exchange.inventory.format.properties import FailedQuery, bad_states
+from hvgui.exchange.inventory.gaps_and_faults.last_known import IS_LAST_KNOWN, LAST_READ, WHY_NOT_READ
+from hvgui.exchange.inventory.gaps_and_faults.pending_gaps import IS_PARTIAL
 from hvgui.exchange.inventory.merging.entries import (
     JsonObject,
     decoded_inventory,
@@ -257,7 +257,7 @@ class _InventoryMerge:
                 still_holds = True
             elif vm in kept_vms or vm in read_vms:
                 still_holds = vm in kept_vms
-            elif node in nodes_of_kept_vms and any(TOPICS[topic].about is About.VMS for topic in query.topics):
+            elif node in nodes_of_kept_vms and any(TOPICS[topic].about is GapScope.VMS for topic in query.topics):
                 still_holds = True
             else:
                 still_holds = node in self._kept_nodes or node not in self._asked
@@ -282,7 +282,7 @@ class _InventoryMerge:
 
     def _gap_of_kept_parts(self, gap: JsonObject) -> JsonObject | None:
         rules = _TOPICS.get(clean_text(gap.get("Topic")))
-        parts = {About.NODES: ("Nodes", self._kept_nodes), About.VMS: ("VmIds", set(self._kept_vms))}
+        parts = {GapScope.NODES: ("Nodes", self._kept_nodes), GapScope.VMS: ("VmIds", set(self._kept_vms))}
         if rules is None or rules.about not in parts:
             return None
         name, kept_keys = parts[rules.about]

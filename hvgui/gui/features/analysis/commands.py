@@ -6,7 +6,7 @@ from pathlib import Path
 
 from hvgui.gui.commands.command import CLUSTER_MENU, FILE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import opens
+from hvgui.gui.commands.lazy_dialogs import opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.style.translate import tr
 

@@ -12,7 +12,7 @@ from hvgui.cluster.values.names import as_file_name
 from hvgui.exchange.files.atomic_write import with_extension, write_files_atomically
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.file_dialogs import last_folder, remember_folder

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import calls
+from hvgui.gui.commands.lazy_dialogs import calls
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind, Ref
 

@@ -12,8 +12,8 @@ from PySide6.QtGui import QColor, QFocusEvent, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.capacity import CapacityResource
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.calendar import MONTH_DAYS, format_date, format_month
-from hvgui.cluster.values.marks import marked
 from hvgui.gui.cards.painted_chart import write
 from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.graphs.axes import Quantity, labels_in_one_unit, scale_for

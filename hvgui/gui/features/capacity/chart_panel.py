@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QButtonGroup, QComboBox, QPushButton, QWidget
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.capacity import CapacityCard, CapacityReport, CapacityResource
 from hvgui.cluster.results.rating import Rating, worst_rating
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.capacity.chart import MIN_HEIGHT, SAME_LOOK, CapacityChart, has_same_use
 from hvgui.gui.features.capacity.details_view import DetailsView

@@ -18,7 +18,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.results.capacity import LimitedBy, VmRoom
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.painting import semibold
 from hvgui.gui.style.theme import Colors, colors

@@ -10,7 +10,7 @@ from hvgui.cluster.results.brief import Brief, Detail, Figure, as_sentence, sent
 from hvgui.cluster.results.capacity import CapacityReport, CapacityResource, VmRoom
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import ReasonCode, VerdictValue
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.style.translate import tr
 from hvgui.lab.capacity.report import (
     OVERSIZED,

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 from PySide6.QtGui import QFocusEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
-from hvgui.gui.cards.panels import PageGround
-from hvgui.gui.commands.opens import built
+from hvgui.gui.cards.panels import PageBackground
+from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
 
 
-class CapacityTab(PageGround):
+class CapacityTab(PageBackground):
     """The Capacity tab. It builds its page when it's first shown, so that a lab opens without waiting for it."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:

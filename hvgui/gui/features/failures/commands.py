@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.features.failures.repairs import RESTORABLE, repairs_for
 from hvgui.gui.style.translate import tr

@@ -11,7 +11,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.layout import large_cards_width
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.failures.answer import forecast_answer
 from hvgui.gui.features.failures.draft import FailureDraft
 from hvgui.gui.features.failures.form import FailureForm

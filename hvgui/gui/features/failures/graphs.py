@@ -15,7 +15,7 @@ from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, SpanState, StateSpan, VmOutage
 from hvgui.cluster.results.incident_text import duration_text
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST, ComingCourse, RecoveryForecast
+from hvgui.cluster.results.recovery import NO_RECOVERY_FORECAST, ForecastStates, RecoveryForecast
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -255,7 +255,7 @@ class FailureGraphs(QWidget):
                 ended_ns += began_ns - job.trial.asked_ns
             if loss.vm is not None and loss.vm in lasting and (ended_ns is None or ended_ns > job.bridge.time_ns):
                 span = StateSpan(SpanState.NO_NETWORK, began_ns, ended_ns)
-                courses[loss.vm] = ComingCourse(spans=(span,), node=loss.came_back_on)
+                courses[loss.vm] = ForecastStates(spans=(span,), node=loss.came_back_on)
         return replace(forecast, vms={**courses, **forecast.vms})
 
     def _coming_partition(self) -> StateSpan | None:

@@ -28,9 +28,9 @@ from hvgui.exchange.reports.incident_chart import is_growing
 from hvgui.gui.features.failures.draft import FailureDraft
 from hvgui.gui.features.failures.modes import RANDOM
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.recorded_series import RecordedSeries
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.recovery_query import RecoveryQuery
@@ -79,7 +79,7 @@ class FailureJob(Job[FailureDraft]):
         """The outages that the failure has caused so far, merged into one."""
         self.outage_answer: OutageAnswer | None = None
         """Kept, because its words take a pass over all VMs."""
-        self.unprotected_line = NotedLine()
+        self.unprotected_line = RecordedSeries()
         """The pool's data that has lacked a copy since the failure. Some may be left when the job is over."""
         self._outages: Sequence[IncidentAccount] = ()
         self._outage_keys: set[str] = set()
@@ -183,7 +183,7 @@ class FailureJob(Job[FailureDraft]):
     def begin(self, draft: FailureDraft) -> None:
         if not self.trial_query.is_current:
             self.trial = None
-        self.unprotected_line = NotedLine()
+        self.unprotected_line = RecordedSeries()
         self._outage_keys = set()
         self._recovery_end_ns = None
         self._is_over = False

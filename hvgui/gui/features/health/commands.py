@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.gui.commands.command import CLUSTER_MENU, PLACE, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Assembly, Steps
+from hvgui.gui.commands.lazy_dialogs import DialogAssembly, Steps
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.features.health.tab import HealthTab
@@ -25,7 +25,7 @@ def _validate(context: CommandContext) -> None:
         yield None
         page.validate()
 
-    Assembly(context, context.parent).begin(steps())
+    DialogAssembly(context, context.parent).begin(steps())
 
 
 def _show_what_if(context: CommandContext) -> None:
@@ -46,7 +46,7 @@ def _show_what_if(context: CommandContext) -> None:
         if place is not None:
             panel.select_place(place)
 
-    Assembly(context, context.parent).begin(steps())
+    DialogAssembly(context, context.parent).begin(steps())
 
 
 def _what_if_title(context: CommandContext) -> str:

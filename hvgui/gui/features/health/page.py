@@ -18,8 +18,8 @@ from hvgui.cluster.rules.knowledge.last_known import last_known_sentence
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.health.basis import check_lines, import_lines, input_lines
 from hvgui.gui.features.health.cards import CardRow
+from hvgui.gui.features.health.data_sources import check_lines, import_lines, input_lines
 from hvgui.gui.features.health.dialogs import accept_risk, basis_dialog
 from hvgui.gui.features.health.finding_list import FixFirstPanel
 from hvgui.gui.features.health.fixes import LabFixes

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.cards.card_style import CENTER, box
-from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.painting import semibold, smooth_painter
 from hvgui.gui.style.theme import colors
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 _MAX_COUNT = 99
 
 
-class HealthTab(PageGround):
+class HealthTab(PageBackground):
     """The Health tab. It builds its page when it's first shown, so that a lab opens without waiting for it."""
 
     command_wanted = Signal(str)

@@ -19,7 +19,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.validation import GRAVEST_FIRST, Category, ValidationFinding, ValidationResult, Verdict
-from hvgui.cluster.rules.knowledge.figures import with_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.health.shared_causes import SharedCause, own_findings, shared_causes

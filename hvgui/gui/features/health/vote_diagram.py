@@ -10,7 +10,7 @@ from PySide6.QtGui import QColor, QPainter, QPainterPath, QPen, QRegion, QResize
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, CardStyle, box, faded, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.model.objects import Ref

@@ -6,7 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief, Figure, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.quorum import has_lost_witness
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.model.votes import VoteCount
 from hvgui.gui.style.translate import counted, tr
 

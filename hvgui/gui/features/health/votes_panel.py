@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.health.answer import with_caveat
 from hvgui.gui.features.health.survival_table import SurvivalTable

@@ -5,7 +5,7 @@ from __future__ import annotations
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QRadioButton, QWidget
 
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.event_model import EventModel
 from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
@@ -16,7 +16,7 @@ from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name
 
 
-class AllEventsPage(PageGround):
+class AllEventsPage(PageBackground):
     """Shows one of the two lists at a time, because their clocks and columns differ."""
 
     def __init__(self, view: ClusterView, model: EventModel, parent: QWidget) -> None:

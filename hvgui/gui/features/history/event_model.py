@@ -18,14 +18,14 @@ from hvgui.cluster.rules.vms.vm_lookup import namesakes_in
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, exists, is_branch, node_ref, place_ref, vm_ref
-from hvgui.gui.model.shown_account import ToldIncident
+from hvgui.gui.model.shown_incidents import CachedIncident
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.cells import Cell
 from hvgui.gui.tables.newest_first import NewestFirst
 from hvgui.gui.tables.table_model import Column, Index, Number, TableKind
-from hvgui.lab.incidents.tracked import Incident
+from hvgui.lab.incidents.tracked_incidents import Incident
 from hvgui.lab.messages.old_events import longer_names, mentions
 
 KEPT = 50_000
@@ -192,7 +192,7 @@ class EventGroup:
         """The event that explains the group."""
         return self.cause or self.events[0]
 
-    def summary(self, incident: ToldIncident | None) -> Event:
+    def summary(self, incident: CachedIncident | None) -> Event:
         """Return the row's contents: the account and the number of events, with their most serious level."""
         count = counted(len(self.events), "{count} event", "{count} events")
         if self.errors:
@@ -255,7 +255,7 @@ class EventModel(NewestFirst):
             return row.summary(self.account_of(row))
         return row
 
-    def account_of(self, row: Event | EventGroup | None) -> ToldIncident | None:
+    def account_of(self, row: Event | EventGroup | None) -> CachedIncident | None:
         """Return the account of the incident that a row belongs to, if there is one."""
         group = row if isinstance(row, EventGroup) else self._group_of.get(id(row))
         if group is None or group.incident is None:

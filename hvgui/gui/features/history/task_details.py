@@ -9,7 +9,7 @@ from PySide6.QtWidgets import QTreeWidgetItem
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task, TaskState
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.history.task_list import TaskRow, ref_of_operation, status_of, task_values, what_of

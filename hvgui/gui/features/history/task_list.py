@@ -17,8 +17,8 @@ from hvgui.cluster.results.tones import Drawing, Ink
 from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.storage.pool_health import RepairProgress, rebalance_progress, repair_progress
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import TaskId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.job_clock import job_clock_of

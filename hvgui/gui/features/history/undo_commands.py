@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.gui.commands.command import EDIT_MENU, TIME_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, opens
 from hvgui.gui.style.translate import tr
 
 

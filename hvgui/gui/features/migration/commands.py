@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import VM, VM_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens, the_vm
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vm
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES

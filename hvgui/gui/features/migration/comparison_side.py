@@ -20,12 +20,12 @@ from hvgui.cluster.results.harm_answer import at_most_amber, clients_brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.ids import TaskId, VmId
-from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.features.migration.migrate.sentences import rating_of
 from hvgui.gui.features.migration.migrate.speed import has_assumed_link

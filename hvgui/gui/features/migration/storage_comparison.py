@@ -13,11 +13,11 @@ from hvgui.cluster.results.brief import Brief, Detail, Figure, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
@@ -27,8 +27,8 @@ from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.migration import MigrationChoices, request_for
-from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
-from hvgui.gui.space.reach_picture import ReachPicture
+from hvgui.gui.space.storage_paths import NodeReach, NodeRoute, StorageReach
+from hvgui.gui.space.storage_paths_picture import StoragePathsPicture
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
 from hvgui.gui.widgets.forecast_panel import no_forecast
@@ -74,8 +74,8 @@ class StorageComparison(AnswerPage):
         self.add_rows((WrappedLabel(basis, self, tone=Ink.MUTED, name="handover basis"),))
         self._owner = cluster.nodes[cluster.vms[vm].owner].name
         self._node_names = others
-        self.with_csv = ReachPicture(self)
-        self.without_csv = ReachPicture(self)
+        self.with_csv = StoragePathsPicture(self)
+        self.without_csv = StoragePathsPicture(self)
         left = _titled(tr("With CSV"), self.with_csv)
         right = _titled(tr("Without CSV"), self.without_csv)
         side_by_side = hbox((left, 1), (right, 1), spacing=12)
@@ -184,7 +184,7 @@ class StorageComparison(AnswerPage):
         self.query.cancel()
 
 
-def _titled(title: str, picture: ReachPicture) -> Panel:
+def _titled(title: str, picture: StoragePathsPicture) -> Panel:
     panel = Panel()
     panel.setLayout(vbox(Label(title, role="section"), (picture, 1), margins=8, spacing=8))
     return panel

@@ -10,13 +10,13 @@ from hvgui.cluster.records.network import SLOW_LINK, Link
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
 from hvgui.cluster.rules.network.connectivity import can_communicate, is_alive
 from hvgui.cluster.rules.network.switches import ports
+from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.ids import NetworkId, NodeId
-from hvgui.cluster.values.marks import marked, with_short_marks
 from hvgui.cluster.values.units import format_link_speed, format_rate
 from hvgui.gui.cards.card_style import box, faded
 from hvgui.gui.cards.painted_chart import fitting, write

@@ -14,7 +14,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.cards.painted_chart import PaintedChart
-from hvgui.gui.cards.panels import PageGround, Panel, panel_color
+from hvgui.gui.cards.panels import PageBackground, Panel, panel_color
 from hvgui.gui.features.network.map_layout import MapLayout, lay_out
 from hvgui.gui.features.network.map_painting import (
     MapPainter,
@@ -35,7 +35,7 @@ from hvgui.gui.widgets.message_banner import MessageBanner
 _PANEL_EDGE = 4
 
 
-class NetworkMapTab(PageGround):
+class NetworkMapTab(PageBackground):
     """The map, with a line that describes the selection."""
 
     chosen = Signal(object)

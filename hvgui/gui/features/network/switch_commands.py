@@ -6,7 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.gui.commands.command import NETWORK_MENU, SWITCH, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import opens
+from hvgui.gui.commands.lazy_dialogs import opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind, Ref, record_of
 from hvgui.gui.style.translate import tr

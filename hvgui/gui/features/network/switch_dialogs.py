@@ -9,7 +9,7 @@ from hvgui.cluster.rules.network.switches import every_switch, switch_name, swit
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.names import unique_name
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of

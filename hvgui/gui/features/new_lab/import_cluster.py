@@ -38,7 +38,7 @@ from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compar
 from hvgui.exchange.inventory.comparing.closed_gaps import ClosedGap, closed_gaps
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.vhd.writing import Watch
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.new_lab.readings_dialog import ChangesList, changes_text
 from hvgui.gui.style.settings import remembered_text
 from hvgui.gui.style.translate import tr
@@ -68,23 +68,27 @@ if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
 
 
-class ReadBy(enum.Enum):
+class InventorySource(enum.Enum):
     """Where the inventory comes from."""
 
     POWERSHELL = "powershell"
     FILE = "file"
 
 
-def _source_field() -> Field[ReadBy]:
+def _source_field() -> Field[InventorySource]:
     has_powershell = find_powershell() is not None
     lacking = "" if has_powershell else tr("Windows PowerShell isn't available on this computer.")
     return options(
         "source",
         "",
-        ReadBy.POWERSHELL if has_powershell else ReadBy.FILE,
+        InventorySource.POWERSHELL if has_powershell else InventorySource.FILE,
         (
-            Choice(ReadBy.POWERSHELL, tr("Read from this computer"), tr("Uses your Windows account"), lacking),
-            Choice(ReadBy.FILE, tr("Open a file from the collector"), tr("Run the collector on a node or host first")),
+            Choice(InventorySource.POWERSHELL, tr("Read from this computer"), tr("Uses your Windows account"), lacking),
+            Choice(
+                InventorySource.FILE,
+                tr("Open a file from the collector"),
+                tr("Run the collector on a node or host first"),
+            ),
         ),
     )
 
@@ -205,7 +209,7 @@ class ReadClusterPage(FilePage):
         return CollectorOptions(self.sample.value, self.history.value)
 
     def _is_file(self) -> bool:
-        return self.source.value is ReadBy.FILE
+        return self.source.value is InventorySource.FILE
 
     def _keeps_a_file(self) -> bool:
         return not self._is_file() or self.replaces.value

@@ -20,7 +20,7 @@ from hvgui.gui.cards.panels import Panel
 from hvgui.gui.cards.picture import NodeCard
 from hvgui.gui.cards.processor_picture import ProcessorPicture, shown_processors
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.nodes import add_node_draft
 from hvgui.gui.features.nodes.add_node_form import AddNodeForm, ServerDraft
 from hvgui.gui.jobs.draft import Draft

@@ -11,7 +11,7 @@ from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import CLUSTER_MENU, NODE, NODE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, Opens, Steps, calls, import_named, open_in_steps, opens
+from hvgui.gui.commands.lazy_dialogs import DialogOpener, OpenMode, Steps, calls, import_named, open_in_steps, opens
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.model.objects import Ref
@@ -113,7 +113,7 @@ def _refusal(request_of: Callable[[NodeId], Request], cluster: Cluster, ref: Ref
     yield next(map(str, request_of(ref.node).refusals(cluster)), "")
 
 
-def _opens_drain(request_name: str) -> Opens:
+def _opens_drain(request_name: str) -> DialogOpener:
     return opens("features.nodes.drain.dialog:drain_dialog", _nodes, lambda _: request_name, place=OpenMode.BESIDE)
 
 

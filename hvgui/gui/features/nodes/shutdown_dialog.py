@@ -11,13 +11,13 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import StopAction
 from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, extended, sentences_of
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.graphs.plot import EMPTY_LINE

@@ -18,14 +18,14 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
 )
+from hvgui.cluster.rules.knowledge.clients import counts_clients
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import TaskId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.cards.card_style import CardStyle
 from hvgui.gui.cards.graph_card import GraphCard

@@ -9,10 +9,10 @@ from PySide6.QtGui import QContextMenuEvent, QHideEvent, QResizeEvent, QShowEven
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.cards.layout import GAP, CardsLayout
-from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.cards.shading import TileColoring
 from hvgui.gui.cards.tile_troubles import TileTroubles
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.features.overview.color_chooser import ColorChooser
 from hvgui.gui.features.overview.lab_cards import LabCards
 from hvgui.gui.features.overview.node.graphs import NodeGraphs
@@ -41,7 +41,7 @@ _ROOMY_NODE_LINES = 18
 """The height, in lines of text, below which the graphs on a node's page begin as one row."""
 
 
-class OverviewTab(PageGround):
+class OverviewTab(PageBackground):
     """Cards and graphs of the cluster, or one node's machine. While it's hidden, it only records the totals."""
 
     chosen = Signal(object)

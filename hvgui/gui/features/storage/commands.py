@@ -9,7 +9,7 @@ from hvgui.cluster.records.storage import DetachedDisk
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.commands.command import LUN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.model.objects import Kind, Ref, exists, record_of

@@ -7,18 +7,18 @@ import heapq
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
     with_mark,
 )
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import SanId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.command import LUN, SAN
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.graphs.bar_chart import ChartBar
 from hvgui.gui.graphs.form_bars import bars_beside, form_bar
 from hvgui.gui.model.labels.storage import use_text

@@ -17,14 +17,14 @@ from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.results.harm_answer import few_names
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.measurements.past_use import PastUse, past_use_of
+from hvgui.cluster.rules.measurements.usage_history import UsageHistory, past_use_of
 from hvgui.cluster.rules.storage.volume_space import SpaceLedger, StoragePlace, place_size, rating_of_share
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import GIB, format_bytes, format_percent
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.extend_outlook import outlook_view, unread_use_view
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import space_figures
@@ -118,7 +118,7 @@ class ExtendJob(RequestJob):
         new_size = place_size(self.after, self.place)
         if self._old_size is None or new_size is None or not self.knows_free_space:
             return [unread_use_view(self, extension, self._ledger.use_in(self.cluster))]
-        past = PastUse()
+        past = UsageHistory()
         if extension.volume is not None:
             past = past_use_of(self.cluster, extension.volume)
         if past.trend is None and not extension.more_bytes:

@@ -8,7 +8,7 @@ from typing import Any
 import numpy as np
 
 from hvgui.cluster.results.use_trend import UseTrend
-from hvgui.cluster.rules.measurements.past_use import PastUse
+from hvgui.cluster.rules.measurements.usage_history import UsageHistory
 from hvgui.cluster.rules.storage.volume_space import PlaceSize, SpaceUse
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Quantity
@@ -31,7 +31,7 @@ _MARGIN_SHARE = 0.04
 _POINTS = 40
 
 
-def outlook_view(job: Job[Any], before: PlaceSize, after: PlaceSize, past: PastUse) -> GraphView:
+def outlook_view(job: Job[Any], before: PlaceSize, after: PlaceSize, past: UsageHistory) -> GraphView:
     """Return the used space with its trend. Without a trend, it shows how fast the use may grow, and guesses none."""
     now = job.times.start_seconds
     if past.trend is None:
@@ -85,7 +85,7 @@ def _expected_growth(now: float, days: float, used_bytes: int, trend: UseTrend) 
     return Curve(tr("Used"), ColorRole.MAIN, forecast=forecast, forecast_name=tr("Forecast"), filled=True)
 
 
-def _past_line(now: float, days_ahead: float, used_bytes: int, past: PastUse) -> Line:
+def _past_line(now: float, days_ahead: float, used_bytes: int, past: UsageHistory) -> Line:
     """The last day that was read stands for the present."""
     max_days = _PAST_SHARE * days_ahead
     ages = [((past.days[-1][0] - day).days, size_bytes) for day, size_bytes in past.days[:-1]]

@@ -9,7 +9,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.offloading import file_system_of, why_no_odx, why_no_refs
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, choice
-from hvgui.gui.widgets.guess_line import ABOUT_ODX
+from hvgui.gui.widgets.uncertainty_note import ABOUT_ODX
 
 
 def odx_text(cluster: Cluster, san: San) -> str:

@@ -7,10 +7,10 @@ from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
 from hvgui.cluster.rules.storage.pool_health import health, repair_progress, why_offline, why_unhealthy
 from hvgui.cluster.rules.storage.storage_access import Access, redirection_network, volume_access
@@ -36,7 +36,7 @@ from hvgui.gui.model.labels.storage import (
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.space.reach import volume_routes
+from hvgui.gui.space.storage_paths import volume_routes
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.network_columns import latency_text
 from hvgui.requests.core.problems import vm_names

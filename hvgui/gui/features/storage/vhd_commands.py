@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.gui.commands.command import FILE_MENU, Command
-from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.model.objects import Kind
 
 COMMANDS = (

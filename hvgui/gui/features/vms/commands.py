@@ -7,7 +7,7 @@ from functools import partial
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vm, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, opens, the_vm, the_vms
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import first_refusal, not_one_vm
 from hvgui.gui.model.objects import Kind, Ref

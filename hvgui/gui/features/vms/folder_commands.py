@@ -6,7 +6,7 @@ from functools import partial
 
 from hvgui.gui.commands.command import VIEW_MENU, VM, VM_MENU, Command, MenuEntry
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import opens
+from hvgui.gui.commands.lazy_dialogs import opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr

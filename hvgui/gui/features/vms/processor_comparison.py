@@ -12,10 +12,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import SideBySide, SideQuestion
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.vms.two_ways import TwoWaysPicture
-from hvgui.gui.features.vms.way_answers import drivers_answer, has_drivers, slat_answer
+from hvgui.gui.features.vms.access_path_answers import drivers_answer, has_drivers, slat_answer
+from hvgui.gui.features.vms.access_path_picture import AccessPathPicture
 from hvgui.gui.model.labels.processors import is_count_known, why_one_kind_of_devices
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.translate import tr
@@ -37,7 +37,7 @@ class ProcessorComparison(AnswerPage):
         self.question = question
         caption = "All VMs at &full processor load" if question.vm is None else "Disks and network at &full load"
         self.busy = check_box("busy guests", tr(caption), question.is_busy)
-        self.picture = TwoWaysPicture()
+        self.picture = AccessPathPicture()
         rows = (self.busy, Explanation(tr("These effects are estimates.")))
         super().__init__("", "processor comparison", rows, self.picture)
         self._sides: SideBySide | None = None

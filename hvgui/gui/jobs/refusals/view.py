@@ -9,10 +9,10 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.cards.card_style import faded
 from hvgui.gui.jobs.refusals.candidates import candidates_of
-from hvgui.gui.jobs.refusals.cures import cures_of
 from hvgui.gui.jobs.refusals.feature_rows import FeatureComparison, compare_features
 from hvgui.gui.jobs.refusals.feature_table import FeatureTable
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest
+from hvgui.gui.jobs.refusals.remedies import cures_of
 from hvgui.gui.jobs.refusals.room_bars import RoomBars
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors

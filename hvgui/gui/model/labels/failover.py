@@ -25,8 +25,8 @@ from hvgui.cluster.rules.network.connectivity import (
     missed_heartbeats,
 )
 from hvgui.cluster.rules.storage.storage_access import is_unmonitored
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.affinity_rules import rule_text, set_text

@@ -1,11 +1,11 @@
-"""Marks the figures of the present that rest on a stand-in. See `cluster/rules/knowledge/figures.py`."""
+"""Marks the figures of the present that rest on a stand-in. See `cluster/rules/knowledge/assumed_figures.py`."""
 
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Operation, Task
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.measurements.time_ranges import copies_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.model.terms import is_simulated

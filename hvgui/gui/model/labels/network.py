@@ -14,7 +14,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.network.switches import switch_name
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.model.objects import Ref, record_of
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr

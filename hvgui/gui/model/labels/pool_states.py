@@ -8,7 +8,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Drive, DriveKey, DriveState, Health, Media, Resiliency, StoragePool
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.storage.pool_health import Loss, RepairProgress, present_outage
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.exchange.recording.step_records import RealStepState
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 
 _STATES = {
     RealStepState.RUNNING: ("Sent", Rating.IN_PROGRESS),
@@ -15,7 +15,7 @@ _STATES = {
 }
 
 
-def step_state(step: CarriedStep) -> tuple[str, Rating]:
+def step_state(step: ExecutedStep) -> tuple[str, Rating]:
     """Return one word for how far a step has got, and its color. A cancellation that has worked is no error."""
     name, rating = _STATES[step.state]
     if step.is_canceled:
@@ -25,12 +25,12 @@ def step_state(step: CarriedStep) -> tuple[str, Rating]:
     return tr(name), rating
 
 
-def step_text(step: CarriedStep) -> str:
+def step_text(step: ExecutedStep) -> str:
     """Return `Done: Start SQL01. A poll has confirmed it.`"""
     return f"{step_state(step)[0]}: {step.sent.title}. {step.result}"
 
 
-def step_in_progress(step: CarriedStep) -> tuple[str, str]:
+def step_in_progress(step: ExecutedStep) -> tuple[str, str]:
     """Return a title such as `Step 2 of 3: Rename SQL01`, and its sentences. After a done step, it's the next one's."""
     place = step.sent.place
     if place is None or step.state not in (RealStepState.RUNNING, RealStepState.DONE):

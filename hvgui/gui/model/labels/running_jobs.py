@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.records.tasks import Operation, Task
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.figures import is_task_assumed

@@ -22,8 +22,8 @@ from hvgui.cluster.rules.storage.storage_access import (
     path_is_up,
 )
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.gui.model.labels.following import unless_unread
 from hvgui.gui.model.labels.pool_states import node_drives_text

@@ -16,8 +16,8 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import is_lost_unnoticed
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.labels.states import (

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.results.tones import Drawing, Ink, Tone
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.style.translate import tr
 
 

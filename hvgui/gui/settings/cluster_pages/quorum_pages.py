@@ -13,7 +13,7 @@ from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.quorum import Distance, HeartbeatSettings, QuorumModel, ranges_of
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
 from hvgui.cluster.rules.quorum import assigned_votes, members, model_of, quorum_status, tally_of, witness_lun

@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.values.ids import VmId, VolumeId
-from hvgui.gui.commands.opens import Assembly, Steps, built
+from hvgui.gui.commands.lazy_dialogs import DialogAssembly, Steps, built
 from hvgui.gui.model.labels.affinity_rules import KINDS, free_rule_name, free_set_name, rule_text, set_text
 from hvgui.gui.model.labels.failover import priority_of
 from hvgui.gui.model.labels.states import first_names
@@ -124,7 +124,7 @@ class _RulesPage(SettingsPage[Any]):
         return ""
 
     def _on_picked(self) -> None:
-        Assembly(self.subject.context, self).begin(self._turn_to(self.picker.value))
+        DialogAssembly(self.subject.context, self).begin(self._turn_to(self.picker.value))
 
     def _turn_to(self, pick: str | _Pick) -> Steps:
         if pick is not _Pick.NOTHING:

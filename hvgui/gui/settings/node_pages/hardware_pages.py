@@ -9,10 +9,10 @@ from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA
-from hvgui.cluster.rules.knowledge.corrections import with_node_memory
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
+from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.labels.releases import gpu_text
 from hvgui.gui.model.labels.sources import ONLY_THE_LAB
@@ -23,7 +23,7 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, number, quantity, text
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, larger_size
 from hvgui.requests.core.request import Request
-from hvgui.requests.nodes.corrections import CorrectNodeMemory
+from hvgui.requests.nodes.correct_hardware import CorrectNodeMemory
 from hvgui.requests.nodes.servicing import AddNodeMemory, SetNodeMemory
 from hvgui.requests.vms.gpus import MAX_GPUS, MAX_PARTITIONS, SetGpus
 

@@ -17,7 +17,7 @@ from hvgui.gui.widgets.forms.fields import check_box, number
 from hvgui.gui.widgets.forms.lists import ListedRow, row_choice
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.requests.core.request import Request
-from hvgui.requests.nodes.corrections import CorrectNodeProcessors
+from hvgui.requests.nodes.correct_hardware import CorrectNodeProcessors
 from hvgui.requests.nodes.servers import MAX_SOCKETS, ReplaceProcessors
 
 _LIST_LINES = 9

@@ -12,7 +12,7 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
     with_mark,
 )

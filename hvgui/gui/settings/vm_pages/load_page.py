@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS, CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.corrections import memory_writes
+from hvgui.cluster.rules.knowledge.corrected_records import memory_writes
 from hvgui.gui.features.vms.week_picture import WeekPicture
 from hvgui.gui.model.labels.sources import explanation_of, mark_of
 from hvgui.gui.model.labels.states import LOAD_CURVES, pattern_name
@@ -24,7 +24,7 @@ from hvgui.gui.widgets.forms.fields import Field, choice, decimal
 from hvgui.gui.widgets.forms.form_page import in_columns
 from hvgui.gui.widgets.source_tag import SourceTag
 from hvgui.requests.core.request import Request
-from hvgui.requests.vms.corrections import CorrectMemoryWrites
+from hvgui.requests.vms.correct_size_and_writes import CorrectMemoryWrites
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 

@@ -24,7 +24,7 @@ from hvgui.gui.settings.page import Row, SettingsPage
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.carrying_out import carry_out
+from hvgui.gui.widgets.command_execution import carry_out
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox
 from hvgui.requests.vms.lifecycle import ShutDownVm
 
@@ -42,7 +42,7 @@ class VmPage(SettingsPage[VirtualMachine]):
 
     def off(self, *rows: Row) -> None:
         """Add values that can be changed only while the VM is off."""
-        self.card(tr("Can be changed only while the VM is off"), *rows, aside=Locked(self))
+        self.card(tr("Can be changed only while the VM is off"), *rows, aside=LockedNotice(self))
 
     def fixed(self) -> str:
         """Return why hardware settings can't be changed now, or an empty string if they can."""
@@ -57,13 +57,13 @@ class VmPage(SettingsPage[VirtualMachine]):
         super().refresh()
         if not self.records:
             return
-        for locked in self.findChildren(Locked):
+        for locked in self.findChildren(LockedNotice):
             locked.refresh()
         for buttons in self.findChildren(CommandButtons):
             buttons.refresh()
 
 
-class Locked(QFrame):
+class LockedNotice(QFrame):
     """Explains why values can't be changed now, and offers to shut down the VM."""
 
     def __init__(self, page: VmPage) -> None:

@@ -21,7 +21,7 @@ from hvgui.gui.features.migration.migrate.sentences import brief_before, several
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.labels.remarks import not_checked_detail
 from hvgui.gui.model.scheduling import DeferredCall
-from hvgui.gui.shell.following.allowing import AllowChanges
+from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
 from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -32,9 +32,9 @@ from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import Label, WrappedLabel, progress_bar, vbox
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.forms.fields import text
-from hvgui.gui.widgets.guess_line import without_wide_range
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow
+from hvgui.gui.widgets.uncertainty_note import without_wide_range
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.steps.allowed import is_sequence, split_into_steps

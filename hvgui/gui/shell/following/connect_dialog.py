@@ -12,7 +12,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.exchange.inventory.collector import checked_name, find_powershell
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.shell.following.connection_check import ConnectionCheckWindow
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.shell.recent_labs import recent_clusters

@@ -74,7 +74,7 @@ class FollowingControls(QObject):
         self.band.row.addWidget(self.leave)
         window.add_strip(self.band)
         window.setProperty(BAND_PROPERTY, partial(add_band, bridge=self._bridge))
-        self.veil = Veil(panes.area)
+        self.veil = DimmingOverlay(panes.area)
         if not status.is_replay:
             Notifier(panes.cluster_view, window, self)
         self._bridge.frame_arrived.connect(self._dim_if_cut_off)
@@ -174,7 +174,7 @@ def _folders_key(session: ClusterSession) -> str:
     return f"followed folders/{session.name.casefold()}"
 
 
-class Veil(QWidget):
+class DimmingOverlay(QWidget):
     """Dims a widget, which can still be used."""
 
     def __init__(self, over: QWidget) -> None:

@@ -32,7 +32,7 @@ _FORGOTTEN_NS = 60 * MINUTE_NS
 """A finding that comes and goes with the load is only new again after it has been gone for so long."""
 
 
-class News:
+class NotificationFilter:
     """Decides which outages and findings are worth a notification, and remembers those that had one."""
 
     def __init__(self, since_ns: int = 0) -> None:
@@ -132,7 +132,7 @@ class Notifier(QObject):
         self._bridge = cluster_view.bridge
         self._window = window
         # An outage begins with the last poll before it, which may be the first one of this window.
-        self._news = News(self._bridge.present_ns - MINUTE_NS)
+        self._news = NotificationFilter(self._bridge.present_ns - MINUTE_NS)
         self._news.of_outages(self._outages, self._bridge.present_ns)
         self._account_revision = self._bridge.account.revision()
         self._outage_key = ""

@@ -20,7 +20,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.bridge import WantedRehearsal, why_refused
 from hvgui.gui.model.terms import local_ns
-from hvgui.gui.shell.other_window import start_window
+from hvgui.gui.shell.new_instance import start_window
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import progress_bar
 from hvgui.gui.widgets.forms.choices import Choice

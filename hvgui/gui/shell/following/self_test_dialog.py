@@ -41,9 +41,9 @@ from hvgui.gui.widgets.file_dialogs import ask_folder, ask_new_file, save_at
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.real_cluster.steps.self_test.answer import summarize_report
-from hvgui.real_cluster.steps.self_test.course import COURSE, CourseStep
 from hvgui.real_cluster.steps.self_test.own_vms import OwnVms, SelfTestError
 from hvgui.real_cluster.steps.self_test.past_results import withhold_failed_steps
+from hvgui.real_cluster.steps.self_test.planned_steps import COURSE, SelfTestStep
 from hvgui.real_cluster.steps.self_test.precautions import (
     NO_HYPER_V,
     NO_RIGHTS,
@@ -53,7 +53,7 @@ from hvgui.real_cluster.steps.self_test.precautions import (
     why_not_in_folder,
 )
 from hvgui.real_cluster.steps.self_test.report import SelfTestReport, StepOutcome, StepResult
-from hvgui.real_cluster.steps.self_test.run import SelfTest, SelfTestNews
+from hvgui.real_cluster.steps.self_test.run import SelfTest, SelfTestProgress
 
 _SIZE = QSize(980, 648)
 _COLUMN_WIDTHS = (180, 200, 200, 80)
@@ -192,7 +192,7 @@ class SelfTestDialog(SecondaryWindow):
         self._show_activity(tr("Looking at this computer"))
         self._update_buttons()
 
-    def _row_of(self, step: CourseStep) -> QTreeWidgetItem:
+    def _row_of(self, step: SelfTestStep) -> QTreeWidgetItem:
         row = self.list.topLevelItem(COURSE.index(step))
         assert row is not None  # noqa: S101  each step has its row
         return row
@@ -207,7 +207,7 @@ class SelfTestDialog(SecondaryWindow):
         figure = Figure(tr("{done} of {count}", done=done_count, count=count), tr("steps"))
         self.answer.show_brief(Brief(f"{activity}...", Rating.IN_PROGRESS, outcome=outcome, figures=(figure,)))
 
-    def _show_news(self, news: SelfTestNews | StepResult) -> None:
+    def _show_news(self, news: SelfTestProgress | StepResult) -> None:
         if isinstance(news, StepResult):
             self._results.append(news)
             self._show_result(news)

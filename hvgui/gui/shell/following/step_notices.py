@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.results.brief import Brief
-from hvgui.gui.details.line_jobs import line_jobs_of
+from hvgui.gui.details.status_line_jobs import line_jobs_of
 from hvgui.gui.model.labels.real_steps import step_state, step_text
 
 if TYPE_CHECKING:

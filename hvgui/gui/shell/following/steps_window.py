@@ -23,7 +23,7 @@ from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.real_cluster.following.session import FollowedSession
-from hvgui.real_cluster.steps.step_list import CarriedStep, step_rows, steps_of_recording
+from hvgui.real_cluster.steps.step_list import ExecutedStep, step_rows, steps_of_recording
 from hvgui.requests.vms.lifecycle import StartVm
 
 if TYPE_CHECKING:
@@ -43,7 +43,7 @@ class StepsWindow(FormDialog):
         self._bridge = bridge
         self._clock = bridge.session.present.window_clock
         self._recorded = () if bridge.gate is not None else steps_of_recording(bridge.session.past.steps())
-        self._listed: list[CarriedStep] = []
+        self._listed: list[ExecutedStep] = []
         titles = (tr("State"), tr("Sent"), tr("User"), tr("Step"))
         self.list = listing("steps", tr("Steps carried out"), titles)
         self.commands = WrappedLabel(name="sent commands")  # It can't be selected, because it lacks the guards.
@@ -66,11 +66,11 @@ class StepsWindow(FormDialog):
         self._fill()
 
     @property
-    def steps(self) -> tuple[CarriedStep, ...]:
+    def steps(self) -> tuple[ExecutedStep, ...]:
         """All of the recording, the oldest first."""
         return self._recorded or self._bridge.steps
 
-    def _selected(self) -> CarriedStep | None:
+    def _selected(self) -> ExecutedStep | None:
         row = self.list.currentIndex().row()
         return self._listed[row] if 0 <= row < len(self._listed) else None
 

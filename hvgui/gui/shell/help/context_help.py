@@ -26,7 +26,7 @@ _FOLLOW = "follow-a-cluster"
 _STEPS = "carry-out-a-step"
 
 TOPIC_OF_CODE = {
-    "details.corrections": "measured-and-assumed#Correct a value",
+    "details.input_correction_dialogs": "measured-and-assumed#Correct a value",
     "features.analysis": "check-health",
     "features.analysis.health_report_dialog": "cluster-commands#Check a cluster's health",
     "features.analysis.release_comparison": "differences",
@@ -73,7 +73,7 @@ TOPIC_OF_CODE = {
     "features.vms.import_export.new_vm_form": _VMS,
     "features.vms.memory": _MEMORY,
     "features.vms.processor_comparison": f"{_MEMORY}#Processors",
-    "shell.following.allowing": _STEPS,
+    "shell.following.allow_changes": _STEPS,
     "shell.following.confirm_step": _STEPS,
     "shell.following.steps_window": _STEPS,
     "shell.following": _FOLLOW,

@@ -12,7 +12,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.gui.commands.availability import Availability, AvailabilityChecker
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import is_assembling
+from hvgui.gui.commands.lazy_dialogs import is_assembling
 from hvgui.gui.model.objects import machine_of
 from hvgui.gui.model.scheduling import Pacing, Slices, soon
 from hvgui.gui.shell.menus.all_commands import COMMANDS
@@ -21,7 +21,7 @@ from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR, MENUS_OF_
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.carrying_out import carry_out
+from hvgui.gui.widgets.command_execution import carry_out
 
 _IN_EVERY_WINDOW = frozenset({"view.larger-text", "view.smaller-text", "view.normal-text"})
 """The commands whose shortcuts also work in dialogs."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.labels.processors import why_always_slat, why_one_kind_of_devices
 from hvgui.gui.model.labels.releases import is_of_2008

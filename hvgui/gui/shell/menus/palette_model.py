@@ -1,6 +1,6 @@
 """Finds the commands, objects and pages of the guide that match a search in the command palette, and ranks them.
 
-A rank is a tuple that sorts the best match first. It begins with a `Closeness`, to which a fraction is added to place
+A rank is a tuple that sorts the best match first. It begins with a `MatchKind`, to which a fraction is added to place
 one kind of entry before or after the others that match equally well.
 """
 
@@ -32,7 +32,7 @@ from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.help.spelling import Vocabulary
 from hvgui.gui.shell.menus.keywords import KEYWORDS
-from hvgui.gui.shell.menus.text_matching import Closeness, closeness, is_plausible, matching_synonym, score
+from hvgui.gui.shell.menus.text_matching import MatchKind, closeness, is_plausible, matching_synonym, score
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -57,7 +57,7 @@ _MIN_GUIDE_LETTERS = 3
 _RANK_OF_CORRECTED = 3.25
 _RANK_OF_HEADING = 3.75
 _RANK_OF_MENTION = 5.0
-"""Where these stand among the values of `Closeness`: matches after a typo was corrected, pages of the guide with the
+"""Where these stand among the values of `MatchKind`: matches after a typo was corrected, pages of the guide with the
 words in a heading, and other pages."""
 
 
@@ -150,11 +150,11 @@ class PaletteModel(QAbstractListModel):
         matches = self._matches(wanted)
         pages = self._pages(wanted)
         # An address or a number that differs a little is another one, and no typo.
-        is_found = _IS_EXACT.search(wanted) or any(rank[0] < Closeness.LETTERS for rank, _ in matches)
+        is_found = _IS_EXACT.search(wanted) or any(rank[0] < MatchKind.LETTERS for rank, _ in matches)
         meant = wanted if is_found else self._corrected(wanted)
         if meant.casefold() != wanted.casefold():
             close = [
-                ((_RANK_OF_CORRECTED, *rank), row) for rank, row in self._matches(meant) if rank[0] < Closeness.LETTERS
+                ((_RANK_OF_CORRECTED, *rank), row) for rank, row in self._matches(meant) if rank[0] < MatchKind.LETTERS
             ]
             titles = {row.title for _, row in close}
             matches = [*close, *(pair for pair in matches if pair[1].title not in titles)]
@@ -238,7 +238,7 @@ class PaletteModel(QAbstractListModel):
             ref = vm_ref(vm.id)
             title = tr("Go to {name}", name=view.vm_label(vm))
             entry = ObjectEntry(title, ref, cell_icon(view, ref), shortcut="; ".join(facts))
-            rows.append(((Closeness.WORDS + 0.5, False, len(rows)), entry))
+            rows.append(((MatchKind.WORDS + 0.5, False, len(rows)), entry))
         return rows
 
     def _groups(self, wanted: str) -> Iterator[Ranked]:
@@ -254,7 +254,7 @@ class PaletteModel(QAbstractListModel):
             if name != names[0]:
                 title = f"{title} ({name})"
             rank = float(close)
-            if close is not Closeness.SAME:
+            if close is not MatchKind.SAME:
                 rank += 0.5  # After the commands that match equally well.
             yield (rank,), ObjectEntry(title, Ref(kind), cell_icon(self._view, Ref(kind)))
 
@@ -311,12 +311,12 @@ def _matched(wanted: str, entry: Entry) -> tuple[tuple[float, ...], Entry] | Non
     other = matching_synonym(wanted, entry.synonyms) if len(wanted.strip()) >= _MIN_LETTERS else None
     if other is not None and other[0] < close:
         # Rank it after titles that match equally well.
-        found_as = other[1] if close > Closeness.WORDS else ""
+        found_as = other[1] if close > MatchKind.WORDS else ""
         return (other[0] + 0.25, readiness, 0), replace(entry, found_as=found_as)
-    is_unlikely = rating is None or (close is Closeness.LETTERS and not is_plausible(wanted, rating))
-    if close > Closeness.WORDS and is_unlikely:
+    is_unlikely = rating is None or (close is MatchKind.LETTERS and not is_plausible(wanted, rating))
+    if close > MatchKind.WORDS and is_unlikely:
         return None
-    rank = -1 if close is Closeness.SAME else close
+    rank = -1 if close is MatchKind.SAME else close
     return (rank, readiness, -(rating or 0.0)), entry
 
 

@@ -14,7 +14,7 @@ _TEXT_START_BONUS = 8
 _FEW_LETTERS = 2
 
 
-class Closeness(enum.IntEnum):
+class MatchKind(enum.IntEnum):
     """Kinds of matches. Better ones come first, whatever their score."""
 
     SAME = 0
@@ -27,17 +27,17 @@ class Closeness(enum.IntEnum):
     """The letters only occur in this order: `lm` for Live migrate."""
 
 
-def closeness(wanted: str, name: str, title: str = "") -> Closeness:
+def closeness(wanted: str, name: str, title: str = "") -> MatchKind:
     """Return how closely a name matches the text. `title` is the name with its menu."""
     wanted, name, title = (" ".join(text.casefold().split()) for text in (wanted, name, title or name))
     if wanted == name:
-        return Closeness.SAME
+        return MatchKind.SAME
     if name.startswith(wanted):
-        return Closeness.BEGINS
+        return MatchKind.BEGINS
     words = _WORD.findall(title)
     if all(any(word.startswith(typed) for word in words) for typed in wanted.split()):
-        return Closeness.WORDS
-    return Closeness.WITHIN if wanted in title else Closeness.LETTERS
+        return MatchKind.WORDS
+    return MatchKind.WITHIN if wanted in title else MatchKind.LETTERS
 
 
 def score(wanted: str, text: str) -> float | None:
@@ -85,8 +85,8 @@ def _score_from(start: int, letters: str, haystack: str) -> float | None:
     return total
 
 
-def matching_synonym(wanted: str, synonyms: tuple[str, ...]) -> tuple[Closeness, str] | None:
+def matching_synonym(wanted: str, synonyms: tuple[str, ...]) -> tuple[MatchKind, str] | None:
     """Return the synonym that best matches the text, or None if none starts with it."""
     wanted = wanted.replace("-", " ")
     matches = ((closeness(wanted, word.replace("-", " ")), word) for word in {*synonyms, *map(tr, synonyms)})
-    return min(((close, word) for close, word in matches if close <= Closeness.WORDS), default=None)
+    return min(((close, word) for close, word in matches if close <= MatchKind.WORDS), default=None)

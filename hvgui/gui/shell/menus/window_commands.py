@@ -15,7 +15,7 @@ from hvgui.gui.commands.command import (
     MenuEntry,
 )
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, import_named, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, import_named, opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.shell.menus.window_access import main_window_of, services_of, with_panes
@@ -251,7 +251,7 @@ FILE_COMMANDS = (
         "Allow changes...",
         FILE_MENU,
         icon="lock",
-        run=calls("shell.following.allowing:allow_or_forbid"),
+        run=calls("shell.following.allow_changes:allow_or_forbid"),
         reason=_not_running,
         naming=_allowing_title,
         explanation="Allows steps such as a live migration on this cluster, or makes it read only again.",

@@ -9,7 +9,7 @@ from PySide6.QtCore import QEvent, QObject, QPoint, Qt, Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.details.object_tabs import PAGES, PAGES_OF_HOST
 from hvgui.gui.details.status import SHOW_FINDING, SHOW_JOB, SHOW_OBJECT, StatusAction
 from hvgui.gui.features.balancing.tips_badge import TipsBadge

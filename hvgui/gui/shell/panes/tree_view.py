@@ -51,7 +51,16 @@ from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
 from hvgui.gui.style.rich_tooltip import RichTip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr, vm_count_text
-from hvgui.gui.tables.cells import Area, Index, LargeSelection, Lettering, drag_many, ink, menu_position, selected_spans
+from hvgui.gui.tables.cells import (
+    Area,
+    Index,
+    LargeSelection,
+    TextPainter,
+    drag_many,
+    ink,
+    menu_position,
+    selected_spans,
+)
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime
 from hvgui.gui.widgets.controls import with_name
 from hvgui.requests.balancing.host_rating import HostRatings
@@ -287,7 +296,7 @@ class TreeDelegate(QStyledItemDelegate):
     def __init__(self, model: TreeModel, parent: QWidget) -> None:
         super().__init__(parent)
         self._model = model
-        self.lettering = Lettering()
+        self.lettering = TextPainter()
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """All rows have the height of the first."""

@@ -10,18 +10,18 @@ from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
-from hvgui.gui.shell.tour import needs, notes
-from hvgui.gui.shell.tour.needs import Need
+from hvgui.gui.shell.tour import notes, prerequisites
+from hvgui.gui.shell.tour.prerequisites import Need
 from hvgui.gui.shell.tour.steps import Chapter, Exhibit, Subject, TourStep, TourWindow
 from hvgui.requests.vms.snapshots import TakeSnapshot
 
 
 def _vm(name: str) -> Subject:
-    return lambda cluster: vm_ref(needs.vm_named(cluster, name).id)
+    return lambda cluster: vm_ref(prerequisites.vm_named(cluster, name).id)
 
 
 def _node(name: str) -> Subject:
-    return lambda cluster: node_ref(needs.node_named(cluster, name).id)
+    return lambda cluster: node_ref(prerequisites.node_named(cluster, name).id)
 
 
 def _group(kind: Kind) -> Subject:
@@ -29,11 +29,11 @@ def _group(kind: Kind) -> Subject:
 
 
 def _owner_of_file_server(cluster: Cluster) -> Ref:
-    return node_ref(needs.vm_named(cluster, "FS01").owner)
+    return node_ref(prerequisites.vm_named(cluster, "FS01").owner)
 
 
 def _storage_of_file_server(cluster: Cluster) -> Ref:
-    for disk in needs.vm_named(cluster, "FS01").disks:
+    for disk in prerequisites.vm_named(cluster, "FS01").disks:
         if disk.volume is not None:
             return Ref(Kind.VOLUME, disk.volume)
         if disk.lun is not None:
@@ -48,31 +48,37 @@ def _newest_volume(cluster: Cluster) -> Ref:
 
 
 def _named_snapshot(cluster: Cluster) -> TakeSnapshot:
-    return TakeSnapshot(needs.vm_named(cluster, "WEB01").id, "Before the update")
+    return TakeSnapshot(prerequisites.vm_named(cluster, "WEB01").id, "Before the update")
 
 
 def _running(name: str) -> tuple[Need, ...]:
-    return (needs.nodes_up, needs.running(name))
+    return (prerequisites.nodes_up, prerequisites.running(name))
 
 
 def _movable(name: str) -> tuple[Need, ...]:
-    return (needs.nodes_up, _XEON, needs.running(name), needs.room_for(name), needs.can_migrate(name))
+    return (
+        prerequisites.nodes_up,
+        _XEON,
+        prerequisites.running(name),
+        prerequisites.room_for(name),
+        prerequisites.can_migrate(name),
+    )
 
 
 _FS01 = _vm("FS01")
 _WEB01 = _vm("WEB01")
 _CLUSTER = _group(Kind.CLUSTER)
 _NETWORKS = _group(Kind.NETWORKS)
-_XEON = needs.processor_in("NODE2", "xeon-x5650")
-_OPTERON = needs.processor_in("NODE2", "opteron-2435")
-_GIGABIT = needs.link_speed(GIGABIT)
+_XEON = prerequisites.processor_in("NODE2", "xeon-x5650")
+_OPTERON = prerequisites.processor_in("NODE2", "opteron-2435")
+_GIGABIT = prerequisites.link_speed(GIGABIT)
 _FS01_READY = (_GIGABIT, *_movable("FS01"))
-_FS01_AT_HOME = (needs.nodes_up, _GIGABIT, needs.running_on("FS01", "NODE1"))
+_FS01_AT_HOME = (prerequisites.nodes_up, _GIGABIT, prerequisites.running_on("FS01", "NODE1"))
 _LIVE = TaskKind.LIVE_MIGRATION
-_WITH_VIDEO = (needs.has_video, *_FS01_READY)
-_MIGRATE_FS01 = partial(needs.to_other_node, name="FS01")
-_VMS_OF_NODE1 = tuple(needs.running_on(name, "NODE1") for name in ("FS01", "APP01", "APP02"))
-_VMS_OF_NODE2 = tuple(needs.running(name) for name in ("WEB01", "LINUX01", "BUILD01"))
+_WITH_VIDEO = (prerequisites.has_video, *_FS01_READY)
+_MIGRATE_FS01 = partial(prerequisites.to_other_node, name="FS01")
+_VMS_OF_NODE1 = tuple(prerequisites.running_on(name, "NODE1") for name in ("FS01", "APP01", "APP02"))
+_VMS_OF_NODE2 = tuple(prerequisites.running(name) for name in ("WEB01", "LINUX01", "BUILD01"))
 
 OVERVIEW = Exhibit(_CLUSTER, tab="overview")
 """Is shown between chapters."""
@@ -107,14 +113,14 @@ _HOT_ADD = Chapter(
             "Remove the data disk",
             "Disks can leave a running VM too.",
             _DISK_MANAGEMENT,
-            does=(needs.data_disk_removed,),
+            does=(prerequisites.data_disk_removed,),
             note=notes.disks,
         ),
         TourStep(
             "Add it again",
             "The guest recognizes the disk, and doesn't treat it as foreign.",
             _DISK_MANAGEMENT,
-            does=(needs.data_disk_attached,),
+            does=(prerequisites.data_disk_attached,),
             note=notes.disks,
         ),
     ),
@@ -141,24 +147,29 @@ _LOGICAL_PROCESSORS = Chapter(
         TourStep(
             "Look at NODE2",
             "Each thread of each core counts as one logical processor.",
-            Exhibit(_node("NODE2"), tab="overview", is_wide=True, needs=(needs.nodes_up, _XEON)),
+            Exhibit(_node("NODE2"), tab="overview", is_wide=True, needs=(prerequisites.nodes_up, _XEON)),
         ),
         TourStep(
             "Restart it with four sockets",
             "Hyper-V leaves the 16 hatched logical processors unused. Windows itself could use 256. Both limits are "
             "twice those of the release before.",
-            Exhibit(_node("NODE2"), tab="overview", is_wide=True, needs=(needs.nodes_up,), past_seconds=300),
-            does=(needs.processor_in("NODE2", "xeon-x5650", sockets=4), *_VMS_OF_NODE2),
+            Exhibit(_node("NODE2"), tab="overview", is_wide=True, needs=(prerequisites.nodes_up,), past_seconds=300),
+            does=(prerequisites.processor_in("NODE2", "xeon-x5650", sockets=4), *_VMS_OF_NODE2),
             is_telling=True,
         ),
     ),
 )
 
-_ONE_BUILD = (needs.at_minimum_memory("BUILD01", is_there=False), needs.at_minimum_memory("BUILD01", is_there=True))
-_NODE_MEMORY = Exhibit(
-    _node("NODE1"), tab="memory graphs", is_wide=True, needs=(needs.nodes_up, *_VMS_OF_NODE1), span_seconds=600
+_ONE_BUILD = (
+    prerequisites.at_minimum_memory("BUILD01", is_there=False),
+    prerequisites.at_minimum_memory("BUILD01", is_there=True),
 )
-_LARGE_MAXIMUMS = needs.together(needs.maximum_memory("APP01", 6 * GIB), needs.maximum_memory("APP02", 6 * GIB))
+_NODE_MEMORY = Exhibit(
+    _node("NODE1"), tab="memory graphs", is_wide=True, needs=(prerequisites.nodes_up, *_VMS_OF_NODE1), span_seconds=600
+)
+_LARGE_MAXIMUMS = prerequisites.together(
+    prerequisites.maximum_memory("APP01", 6 * GIB), prerequisites.maximum_memory("APP02", 6 * GIB)
+)
 _DYNAMIC_MEMORY = Chapter(
     "Dynamic Memory",
     "A VM gets memory when it needs it, and gives it back afterward.",
@@ -181,14 +192,18 @@ _DYNAMIC_MEMORY = Chapter(
             "Let two VMs take turns",
             "APP01 and APP02 are busy at different times. What one gives back, the other gets.",
             replace(_NODE_MEMORY, past_seconds=700),
-            does=(_LARGE_MAXIMUMS, needs.demand_in_waves("APP01", 0.0), needs.demand_in_waves("APP02", 0.5)),
+            does=(
+                _LARGE_MAXIMUMS,
+                prerequisites.demand_in_waves("APP01", 0.0),
+                prerequisites.demand_in_waves("APP02", 0.5),
+            ),
             speed=10.0,
             is_telling=True,
         ),
     ),
 )
 
-_IMPORT = Exhibit(_vm("TEST01"), TourWindow.IMPORT, needs=(needs.nodes_up,))
+_IMPORT = Exhibit(_vm("TEST01"), TourWindow.IMPORT, needs=(prerequisites.nodes_up,))
 _REVERT = Exhibit(_WEB01, "vm.revert", needs=_running("WEB01"), past_seconds=600)
 _FILES = Chapter(
     "Import with a new ID",
@@ -197,14 +212,14 @@ _FILES = Chapter(
         TourStep(
             "Export TEST01",
             "The VM's files go to a temporary folder.",
-            Exhibit(_vm("TEST01"), TourWindow.EXPORT, needs=(needs.nodes_up, needs.off("TEST01"))),
+            Exhibit(_vm("TEST01"), TourWindow.EXPORT, needs=(prerequisites.nodes_up, prerequisites.off("TEST01"))),
             sends_job=True,
         ),
         TourStep(
             "Import it as a copy",
             "The copy gets its own identity, so both can run. You don't have to generalize the original first.",
             _IMPORT,
-            does=(needs.free_lun, needs.running("TEST01")),
+            does=(prerequisites.free_lun, prerequisites.running("TEST01")),
             sends_job=True,
             speed=5.0,
             is_telling=True,
@@ -238,7 +253,7 @@ _LINUX = Chapter(
             "Microsoft released the drivers for Linux in July 2009, under GPLv2. After a restart, the kernel is "
             "enlightened.",
             _TWO_WAYS,
-            does=(needs.linux_drivers,),
+            does=(prerequisites.linux_drivers,),
             note=notes.linux_devices,
             is_telling=True,
         ),
@@ -301,7 +316,7 @@ _FAILOVER = Chapter(
             Exhibit(
                 _owner_of_file_server,
                 "failure.simulate",
-                needs=(*_running("FS01"), needs.room_for("FS01"), needs.may_fail_over("FS01")),
+                needs=(*_running("FS01"), prerequisites.room_for("FS01"), prerequisites.may_fail_over("FS01")),
             ),
             sends_job=True,
             speed=5.0,
@@ -311,7 +326,7 @@ _FAILOVER = Chapter(
 )
 
 _BALANCING = Exhibit(
-    _group(Kind.NODES), tab="balancing", is_wide=True, needs=(needs.nodes_up, _XEON, _GIGABIT, *_VMS_OF_NODE1)
+    _group(Kind.NODES), tab="balancing", is_wide=True, needs=(prerequisites.nodes_up, _XEON, _GIGABIT, *_VMS_OF_NODE1)
 )
 _SYSTEM_CENTER = Chapter(
     "System Center moves VMs",
@@ -321,13 +336,13 @@ _SYSTEM_CENTER = Chapter(
             "Turn on load balancing",
             "Operations Manager watches the load of each node.",
             _BALANCING,
-            does=(needs.balancing_on,),
+            does=(prerequisites.balancing_on,),
         ),
         TourStep(
             "Overload NODE1",
             "Operations Manager tells Virtual Machine Manager, which live migrates a VM to the idle node.",
             _BALANCING,
-            does=(needs.balancing_on, needs.hard_at_work("APP01")),
+            does=(prerequisites.balancing_on, prerequisites.hard_at_work("APP01")),
             ends_with=_LIVE,
             speed=10.0,
         ),
@@ -347,23 +362,23 @@ _PROCESSORS = Chapter(
         TourStep(
             "Try to migrate WEB01",
             "WEB01 was started on NODE2, and the older NODE1 lacks some of that node's instructions.",
-            Exhibit(_WEB01, _LIVE, needs=(needs.nodes_up, _XEON)),
-            does=(needs.uses_newer_instructions,),
+            Exhibit(_WEB01, _LIVE, needs=(prerequisites.nodes_up, _XEON)),
+            does=(prerequisites.uses_newer_instructions,),
             is_telling=True,
         ),
         TourStep(
             "Turn on compatibility",
             "Processor compatibility hides the newer instructions from the guest. Turning it on takes one restart.",
-            Exhibit(_WEB01, "vm.live-migrate-ask#compatibility", needs=(needs.nodes_up, _XEON)),
-            does=(needs.uses_newer_instructions,),
+            Exhibit(_WEB01, "vm.live-migrate-ask#compatibility", needs=(prerequisites.nodes_up, _XEON)),
+            does=(prerequisites.uses_newer_instructions,),
             sends_job=True,
             speed=10.0,
         ),
         TourStep(
             "Migrate WEB01",
             "Now both nodes have every instruction that WEB01 may use.",
-            Exhibit(_WEB01, _LIVE, needs=(needs.nodes_up, _XEON, _GIGABIT, needs.room_for("WEB01"))),
-            does=(needs.compatibility("WEB01", is_on=True), needs.running("WEB01")),
+            Exhibit(_WEB01, _LIVE, needs=(prerequisites.nodes_up, _XEON, _GIGABIT, prerequisites.room_for("WEB01"))),
+            does=(prerequisites.compatibility("WEB01", is_on=True), prerequisites.running("WEB01")),
             sends_job=True,
             speed=2.0,
         ),
@@ -376,17 +391,17 @@ _PROCESSORS = Chapter(
         TourStep(
             "Move with a restart",
             "Only a restart moves a VM between manufacturers, so don't mix Intel and AMD in a cluster.",
-            Exhibit(_FS01, TaskKind.MOVE, needs=(*_running("FS01"), needs.room_for("FS01"))),
+            Exhibit(_FS01, TaskKind.MOVE, needs=(*_running("FS01"), prerequisites.room_for("FS01"))),
             sends_job=True,
             speed=5.0,
         ),
     ),
 )
 
-_VOLUME = Exhibit(_newest_volume, tab="volume", is_wide=True, needs=(needs.nodes_up, _GIGABIT))
+_VOLUME = Exhibit(_newest_volume, tab="volume", is_wide=True, needs=(prerequisites.nodes_up, _GIGABIT))
 _TWO_SMALL_VMS = (
-    needs.on_shared_volume("MAIL01", "NODE1", "mail server"),
-    needs.on_shared_volume("SHOP01", "NODE1", "database server"),
+    prerequisites.on_shared_volume("MAIL01", "NODE1", "mail server"),
+    prerequisites.on_shared_volume("SHOP01", "NODE1", "database server"),
 )
 _SHARED_VOLUMES = Chapter(
     "Cluster Shared Volumes",
@@ -404,14 +419,14 @@ _SHARED_VOLUMES = Chapter(
         TourStep(
             "Compare with and without",
             "Handing over the LUN lengthens the pause at the end of a live migration.",
-            Exhibit(_FS01, "cluster.compare#csv", needs=(*_FS01_READY, needs.no_physical_disk)),
+            Exhibit(_FS01, "cluster.compare#csv", needs=(*_FS01_READY, prerequisites.no_physical_disk)),
         ),
         TourStep(
             "Add a shared volume",
             "Cluster Shared Volumes get their own container in the tree. Each is a folder of the system drive, so the "
             "26 drive letters are no limit.",
             replace(_VOLUME, is_wide=False, past_seconds=60),
-            does=(needs.has_shared_volume,),
+            does=(prerequisites.has_shared_volume,),
         ),
         TourStep(
             "Create two VMs on it",
@@ -422,8 +437,8 @@ _SHARED_VOLUMES = Chapter(
         TourStep(
             "Migrate only SHOP01",
             "The two VMs then run on different nodes from one LUN. MAIL01 doesn't notice the move.",
-            replace(_VOLUME, needs=(*_VOLUME.needs, *_TWO_SMALL_VMS, needs.room_for("SHOP01"))),
-            request=partial(needs.to_other_node, name="SHOP01"),
+            replace(_VOLUME, needs=(*_VOLUME.needs, *_TWO_SMALL_VMS, prerequisites.room_for("SHOP01"))),
+            request=partial(prerequisites.to_other_node, name="SHOP01"),
             ends_with=_LIVE,
             speed=2.0,
             is_telling=True,
@@ -445,7 +460,7 @@ _TEST_LAB = Chapter(
         TourStep(
             "Validate the cluster",
             "Separate networks for storage, heartbeats and clients are better, but validation only warns.",
-            Exhibit(_CLUSTER, "cluster.validate", needs=(needs.nodes_up,)),
+            Exhibit(_CLUSTER, "cluster.validate", needs=(prerequisites.nodes_up,)),
         ),
         TourStep(
             "Try 100 Mbit/s",
@@ -457,7 +472,7 @@ _TEST_LAB = Chapter(
         TourStep(
             "Prove it at 1 Gbit/s",
             "Play a video from the VM's file share, and migrate it. If the video keeps playing, your lab works.",
-            Exhibit(_FS01, _LIVE, needs=(needs.has_video, *_movable("FS01"))),
+            Exhibit(_FS01, _LIVE, needs=(prerequisites.has_video, *_movable("FS01"))),
             does=(_GIGABIT,),
             sends_job=True,
             speed=3.0,

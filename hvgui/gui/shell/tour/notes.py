@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.gui.shell.tour.needs import vm_named
+from hvgui.gui.shell.tour.prerequisites import vm_named
 from hvgui.gui.style.translate import counted, tr
 
 

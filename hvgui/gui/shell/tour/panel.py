@@ -13,8 +13,8 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.shell.start_page import SHOWN_IN_SAMPLES
 from hvgui.gui.shell.tour.chapters import CHAPTERS
 from hvgui.gui.shell.tour.keys import NEXT_KEY, NextButton, TourKeys
-from hvgui.gui.shell.tour.needs import MissingObjectError
 from hvgui.gui.shell.tour.pages import ChapterPage, ContentsPage
+from hvgui.gui.shell.tour.prerequisites import MissingObjectError
 from hvgui.gui.shell.tour.presenter import TourPresenter
 from hvgui.gui.shell.tour.steps import Chapter, TourStep
 from hvgui.gui.style import screen_fit

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.shell.tour.needs import MissingObjectError, Need, Obstacle
+from hvgui.gui.shell.tour.prerequisites import MissingObjectError, Need, Obstacle
 from hvgui.gui.style.translate import tr
 from hvgui.lab.running.session import Session
 from hvgui.requests.core.problems import blockers

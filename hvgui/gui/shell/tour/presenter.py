@@ -13,9 +13,9 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.shell.tour.bookmarks import StepBookmarks
 from hvgui.gui.shell.tour.chapters import CHAPTERS, OVERVIEW
-from hvgui.gui.shell.tour.needs import MissingObjectError, Obstacle, wait
 from hvgui.gui.shell.tour.playback import StepPlayback
 from hvgui.gui.shell.tour.preparation import StepPreparation
+from hvgui.gui.shell.tour.prerequisites import MissingObjectError, Obstacle, wait
 from hvgui.gui.shell.tour.stage import TourStage
 from hvgui.gui.shell.tour.steps import Chapter, TourStep
 from hvgui.gui.shell.tour.summary import TourSummary
@@ -25,7 +25,7 @@ _PAST_SECONDS = 300
 """The time that passes before each chapter, so that its graphs have a past."""
 
 
-class NextThing(NamedTuple):
+class NextAction(NamedTuple):
     """The tour's button, and the line above it."""
 
     label: str
@@ -83,15 +83,15 @@ class TourPresenter(QObject):
 
     # The button
 
-    def next_thing(self) -> NextThing:
+    def next_thing(self) -> NextAction:
         """Return what the button does now."""
         if self._context.past_reason:
-            return NextThing(tr("Return to the present"), partial(self._context.window.run_command, "time.present"))
+            return NextAction(tr("Return to the present"), partial(self._context.window.run_command, "time.present"))
         if self._awaits_bookmark:
             return _waiting(tr("Undoing the last changes..."))
         return self._while_preparing() or self._while_playing() or self._onward()
 
-    def _while_preparing(self) -> NextThing | None:
+    def _while_preparing(self) -> NextAction | None:
         preparation = self._preparation
         if preparation is None:
             return None
@@ -99,10 +99,10 @@ class TourPresenter(QObject):
         if preparation.is_working or obstacle is None:
             return _waiting(tr("Skipping ahead..."))
         if obstacle.remedy:
-            return NextThing(obstacle.remedy, preparation.allow, obstacle.sentence, is_trouble=True)
+            return NextAction(obstacle.remedy, preparation.allow, obstacle.sentence, is_trouble=True)
         return self._past_dead_end(obstacle.sentence)
 
-    def _while_playing(self) -> NextThing | None:
+    def _while_playing(self) -> NextAction | None:
         playback = self._playback
         if playback is None:
             return None
@@ -112,41 +112,41 @@ class TourPresenter(QObject):
             return _waiting(tr("Skipping ahead..."))
         return self._until_result(playback)
 
-    def _until_result(self, playback: StepPlayback) -> NextThing | None:
+    def _until_result(self, playback: StepPlayback) -> NextAction | None:
         if playback.is_starting:
             return _waiting(tr("Calculating the forecast..."))
         if not playback.is_running:
             return None
         if not playback.step.speed:
             return _waiting(tr("Writing the files..."))
-        return NextThing(tr("Skip to the result"), self._skip_to_result)
+        return NextAction(tr("Skip to the result"), self._skip_to_result)
 
-    def _onward(self) -> NextThing:
+    def _onward(self) -> NextAction:
         if self._dead_end:
             return self._past_dead_end(self._dead_end)
         if self.chapter is None:
             return self._between_tours()
         if not self.is_step_shown:
             again = partial(self._show_anew, self.chapter, self.step_number)
-            return NextThing(tr(self.chapter.steps[self.step_number].title), again)
+            return NextAction(tr(self.chapter.steps[self.step_number].title), again)
         if self.step_number + 1 < len(self.chapter.steps):
-            return NextThing(tr(self.chapter.steps[self.step_number + 1].title), self._show_next_step)
+            return NextAction(tr(self.chapter.steps[self.step_number + 1].title), self._show_next_step)
         return self._next_chapter()
 
-    def _between_tours(self) -> NextThing:
+    def _between_tours(self) -> NextAction:
         if self.is_finished and self.stage.dialog is not None:
             # One press too many on a remote mustn't begin the tour again.
-            return NextThing(tr("Close the summary"), self.stage.dialog.close)
-        return NextThing(tr("Start the tour"), partial(self.show_chapter, CHAPTERS[0]))
+            return NextAction(tr("Close the summary"), self.stage.dialog.close)
+        return NextAction(tr("Start the tour"), partial(self.show_chapter, CHAPTERS[0]))
 
-    def _next_chapter(self) -> NextThing:
+    def _next_chapter(self) -> NextAction:
         if self.chapter is None or self.chapter is CHAPTERS[-1]:
-            return NextThing(tr("Finish the tour"), self._finish)
+            return NextAction(tr("Finish the tour"), self._finish)
         following = CHAPTERS[CHAPTERS.index(self.chapter) + 1]
         remark = tr("Next: {chapter}", chapter=tr(following.title))
-        return NextThing(tr("Next chapter"), partial(self.show_chapter, following), remark)
+        return NextAction(tr("Next chapter"), partial(self.show_chapter, following), remark)
 
-    def _past_dead_end(self, reason: str) -> NextThing:
+    def _past_dead_end(self, reason: str) -> NextAction:
         remark = tr("{reason} To see this chapter, click Start over.", reason=reason)
         if self.step_number:
             remark = tr("{reason} Click Back to undo your last changes, or Start over.", reason=reason)
@@ -326,5 +326,5 @@ class TourPresenter(QObject):
         return None
 
 
-def _waiting(remark: str) -> NextThing:
-    return NextThing(tr("One moment..."), None, remark)
+def _waiting(remark: str) -> NextAction:
+    return NextAction(tr("One moment..."), None, remark)

@@ -13,10 +13,10 @@ from shiboken6 import isValid
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, finish_assemblies, import_named, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, finish_assemblies, import_named, open_in_steps
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.shell.tour.needs import node_named
+from hvgui.gui.shell.tour.prerequisites import node_named
 from hvgui.gui.shell.tour.steps import Exhibit, TourWindow
 from hvgui.gui.style.screen_fit import dialogs_filling_room
 from hvgui.gui.style.theme import text_scale

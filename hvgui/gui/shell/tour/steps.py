@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.shell.tour.needs import Need
+from hvgui.gui.shell.tour.prerequisites import Need
 from hvgui.requests.core.request import Request
 
 Subject = Callable[[Cluster], Ref]

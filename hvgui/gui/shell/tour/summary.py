@@ -9,7 +9,7 @@ from PySide6.QtCore import Qt, Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.shell.tour.chapters import CHAPTERS
 from hvgui.gui.shell.tour.steps import Chapter
@@ -36,7 +36,7 @@ class TourSummary(SecondaryWindow):
         super().__init__(context.parent, "tour summary", can_maximize=True)
         self.setWindowTitle(tr("Tour of Hyper-V"))
         self._context = context
-        page = PageGround(self)
+        page = PageBackground(self)
         ideas_title = Label(tr("The twelve ideas"), page, role="title")
         next_title = Label(tr("What to try next"), page, role="title")
         parts = (ideas_title, (self._idea_cards(page), 4), next_title, (self._suggestion_cards(page), 1))

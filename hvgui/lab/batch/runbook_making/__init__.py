@@ -3,6 +3,6 @@
 A *runbook* is a PowerShell script, with a document, that repeats on the real cluster what was rehearsed in a lab.
 
 Begin with `replay.py`, which turns the requests from `history.py` into steps. `dependencies.py`, `interruptions.py` and
-`timing.py` add to each step, and `assembling.py` makes the runbook. `real_nodes.py` and `twins.py` track where the real
-cluster will differ from the lab.
+`timing.py` add to each step, and `assembling.py` makes the runbook. `real_nodes.py` and `disconnected_clones.py` track
+where the real cluster will differ from the lab.
 """

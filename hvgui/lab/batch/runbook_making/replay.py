@@ -29,7 +29,7 @@ from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.exchange.runbook import guards
 from hvgui.exchange.runbook.early_guards import early_guards
-from hvgui.exchange.runbook.left_behind import stopped_by
+from hvgui.exchange.runbook.failure_leftovers import stopped_by
 from hvgui.exchange.runbook.maintenance_steps import maintenance_steps
 from hvgui.exchange.runbook.plan import Dependency, RunbookStep, StepForecast
 from hvgui.exchange.runbook.step_parts import vms_in
@@ -44,13 +44,14 @@ from hvgui.exchange.runbook.steps import (
     with_tip_resolved,
 )
 from hvgui.lab.batch.runbook_making.dependencies import DependencyFinder
-from hvgui.lab.batch.runbook_making.earlier_paths import trust_imported_paths, with_present_paths
+from hvgui.lab.batch.runbook_making.disconnected_clones import DisconnectedClones, with_safe_choice
 from hvgui.lab.batch.runbook_making.history import HistoryPart
 from hvgui.lab.batch.runbook_making.interruptions import (
     with_changes_of_vms,
     with_interruptions_counted,
     with_stops_of_tasks,
 )
+from hvgui.lab.batch.runbook_making.legacy_paths import trust_imported_paths, with_present_paths
 from hvgui.lab.batch.runbook_making.real_nodes import RealNodes
 from hvgui.lab.batch.runbook_making.timing import (
     forecast_of_tasks,
@@ -60,7 +61,6 @@ from hvgui.lab.batch.runbook_making.timing import (
     start_of_part_ns,
     with_export_time,
 )
-from hvgui.lab.batch.runbook_making.twins import DisconnectedTwins, with_safe_choice
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.bases import NodeRequest
@@ -180,7 +180,7 @@ class RunbookReplay:
         self._replayed: list[_ReplayedRequest] = []
         self._running: list[_RunningRequest] = []
         self._first = first
-        self._twins = DisconnectedTwins()
+        self._twins = DisconnectedClones()
         self._dependencies = DependencyFinder[_ReplayedRequest](first)
         self._stops: dict[VmId, _RunningRequest] = {}
         """The request that stopped each VM last."""

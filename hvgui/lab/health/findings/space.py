@@ -23,7 +23,7 @@ from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityResource
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.results.use_trend import UseRise
-from hvgui.cluster.rules.measurements.past_use import past_use_of, volume_trend
+from hvgui.cluster.rules.measurements.usage_history import past_use_of, volume_trend
 from hvgui.cluster.rules.storage.pool_health import present_outage
 from hvgui.cluster.rules.storage.thin_volumes import room_bytes
 from hvgui.cluster.rules.storage.volume_space import NEARLY_FULL, WARNING_DAYS, StoragePlace, room_limit
@@ -54,8 +54,8 @@ from hvgui.requests.findings.parts import (
 )
 from hvgui.requests.findings.volumes import full_drive, full_volume, gain_text, more_space_fix
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject
-from hvgui.requests.migration.moving_off import ROOMY, MovableVms, spare_bytes_by_volume, stored_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.migration.volume_evacuation import ROOMY, MovableVms, spare_bytes_by_volume, stored_bytes
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.verdicts.storage_statements import fullness
 from hvgui.requests.vms.lifecycle import ResumeVm

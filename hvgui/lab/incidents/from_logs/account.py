@@ -14,9 +14,9 @@ from hvgui.lab.incidents.from_logs import problems, shared_failures
 from hvgui.lab.incidents.from_logs.account_writer import LogAccountWriter
 from hvgui.lab.incidents.from_logs.cluster_stops import mark_cluster_stops
 from hvgui.lab.incidents.from_logs.entries import SECOND_MS, LogEntry, node_key
+from hvgui.lab.incidents.from_logs.event_schemas import OF_FAILED_ROLE, EventMeaning, level_of
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure
-from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign, level_of
-from hvgui.lab.incidents.from_logs.gathering import gather, gather_problems, gather_stops
+from hvgui.lab.incidents.from_logs.grouping import gather, gather_problems, gather_stops
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.node_failures import node_failures
 from hvgui.lab.incidents.from_logs.roles import RoleTracer
@@ -25,7 +25,7 @@ from hvgui.lab.incidents.from_logs.vm_tracing import OF_WORKER, VmTracer
 
 _USUAL_HEARTBEAT_LIMIT_MS = 20 * SECOND_MS
 """The default from Windows Server 2019 on."""
-_MAY_BE_LOOSE = (Sign.UNKNOWN_FORM, Sign.CONTEXT, Sign.ERROR_TEXT, *OF_FAILED_ROLE)
+_MAY_BE_LOOSE = (EventMeaning.UNKNOWN_FORM, EventMeaning.CONTEXT, EventMeaning.ERROR_TEXT, *OF_FAILED_ROLE)
 
 
 def account_of_logs(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Cluster | None = None) -> WhatHappened:

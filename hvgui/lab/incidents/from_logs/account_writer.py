@@ -30,10 +30,11 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.rules.knowledge.gaps import open_gaps
 from hvgui.cluster.values.windows_errors import error_meaning
-from hvgui.lab.incidents.from_logs import ends
+from hvgui.lab.incidents.from_logs import end_times
 from hvgui.lab.incidents.from_logs.all_events import logged_events
 from hvgui.lab.incidents.from_logs.coverage import NEEDED_LOGS, UnreadSpan
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between, node_key
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.evidence import EvidenceWriter
 from hvgui.lab.incidents.from_logs.failures import (
     BY_BEGINNING,
@@ -42,7 +43,6 @@ from hvgui.lab.incidents.from_logs.failures import (
     LoggedState,
     LoggedVm,
 )
-from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs, read_ms
 from hvgui.lab.incidents.from_logs.quarantines import planned_quarantine_seconds
@@ -52,14 +52,33 @@ from hvgui.lab.incidents.from_logs.wording import error_code, logged_reason
 _NS_PER_MS = 1_000_000
 _PARTITIONED = 1129
 _SURROUNDINGS = (
-    *(Sign.CONTEXT, Sign.JOINED, Sign.SERVICE_STOPPED, Sign.NOT_ISOLATED, Sign.MONITORED, Sign.RESOURCE_FAILED),
-    *(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST, Sign.WITNESS_FAILED, Sign.NETWORK_FAILED, Sign.REDIRECTED),
-    *(Sign.DIRECT, Sign.ROLE_FAILED, Sign.ROLE_GIVEN_UP, Sign.KEPT_IN_QUARANTINE, Sign.ERROR_TEXT),
+    *(
+        EventMeaning.CONTEXT,
+        EventMeaning.JOINED,
+        EventMeaning.SERVICE_STOPPED,
+        EventMeaning.NOT_ISOLATED,
+        EventMeaning.MONITORED,
+        EventMeaning.RESOURCE_FAILED,
+    ),
+    *(
+        EventMeaning.VOLUME_PAUSED,
+        EventMeaning.VOLUME_LOST,
+        EventMeaning.WITNESS_FAILED,
+        EventMeaning.NETWORK_FAILED,
+        EventMeaning.REDIRECTED,
+    ),
+    *(
+        EventMeaning.DIRECT,
+        EventMeaning.ROLE_FAILED,
+        EventMeaning.ROLE_GIVEN_UP,
+        EventMeaning.KEPT_IN_QUARANTINE,
+        EventMeaning.ERROR_TEXT,
+    ),
 )
 """Events that no failure has cited become evidence of an outage or maintenance of their time."""
 _REPEATED = (
-    *(Sign.RESOURCE_FAILED, Sign.MIGRATION_FAILED, Sign.MERGE_FAILED, Sign.NAME_FAILED),
-    *(Sign.GUEST_CRASHED, Sign.WATCHDOG_RESET),
+    *(EventMeaning.RESOURCE_FAILED, EventMeaning.MIGRATION_FAILED, EventMeaning.MERGE_FAILED, EventMeaning.NAME_FAILED),
+    *(EventMeaning.GUEST_CRASHED, EventMeaning.WATCHDOG_RESET),
 )
 """Each of these events stands for one more failure of the same part."""
 _COUNTED = (IncidentPartKind.VM, IncidentPartKind.RESOURCE)
@@ -122,14 +141,14 @@ class LogAccountWriter:
         interruptions = [interruption for failure in failures for interruption in failure.interruptions]
         interruptions.sort(key=BY_BEGINNING)
         began_ms = min(map(BY_BEGINNING, [*failures, *interruptions]))
-        last_ms = ends.last_known_ms(kind, failures, interruptions)
+        last_ms = end_times.last_known_ms(kind, failures, interruptions)
         cut_off = {failure.name for failure in failures if failure.cause is IncidentCause.CUT_OFF}
         account = IncidentAccount(
             key=self._key(failures[0]),
             kind=kind,
             began_ns=self.in_ns(began_ms),
             ended_ns=self.in_ns(last_ms),
-            is_end_known=kind is IncidentKind.CHANGES or ends.is_end_known(failures),
+            is_end_known=kind is IncidentKind.CHANGES or end_times.is_end_known(failures),
             parts=self._parts(failures, last_ms),
             evidence=self.evidence.lines(self._entries(kind, failures, began_ms, last_ms), cut_off),
         )
@@ -142,14 +161,14 @@ class LogAccountWriter:
             roles=self._vm_outages([role for failure in failures for role in failure.roles], last_ms),
             has_all_vms=has_all_vms or self._names_every_vm(interruptions, began_ms, last_ms),
             lost_quorum=any(failure.lost_quorum for failure in failures),
-            stopped_seconds=ends.stopped_seconds(failures),
+            stopped_seconds=end_times.stopped_seconds(failures),
             blind_spots=self.blind_spots(self._logs.coverage.unread(self._logs.node_names, began_ms, last_ms)),
             began_earlier=not failures[0].has_known_beginning and began_ms == failures[0].noticed_ms,
         )
         if self._may_go_on(failures, interruptions, last_ms):
             return replace(account, ended_ns=None)
         if kind is IncidentKind.MAINTENANCE:
-            return replace(account, ending=ends.maintenance_ending(failures))
+            return replace(account, ending=end_times.maintenance_ending(failures))
         return account
 
     def _key(self, failure: LoggedFailure) -> str:
@@ -168,7 +187,7 @@ class LogAccountWriter:
     def _may_go_on(self, failures: list[LoggedFailure], interruptions: list[LoggedInterruption], last_ms: int) -> bool:
         """Return whether an incident may still have been in progress when the logs were read."""
         recoveries = [interruption.recovery for interruption in interruptions]
-        if VmRecovery.WAITING in recoveries or any(map(ends.is_given_up, failures)):
+        if VmRecovery.WAITING in recoveries or any(map(end_times.is_given_up, failures)):
             return True
         if self._logs.coverage.until_ms - last_ms > RECOVERY_MS:
             return False

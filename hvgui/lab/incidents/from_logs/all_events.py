@@ -10,7 +10,7 @@ from hvgui.cluster.records.windows_events import EventProvider
 from hvgui.cluster.results.logged_events import EventSubjects, LoggedEvent, WindowsLevel
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.lab.incidents.from_logs.entries import LogEntry, node_key
-from hvgui.lab.incidents.from_logs.forms import Sign, level_of
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning, level_of
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
 
@@ -68,7 +68,7 @@ class _SubjectFinder:
         volume_names = [path or disk for field in entry.event.fields for path, disk in _VOLUME_IN_TEXT.findall(field)]
         if entry.event.provider == EventProvider.CLUSTER:
             node_keys += map(node_key, entry.event.fields)
-            if not vms and entry.sign not in (Sign.NETWORK_FAILED, Sign.NETWORK_UP):
+            if not vms and entry.sign not in (EventMeaning.NETWORK_FAILED, EventMeaning.NETWORK_UP):
                 volume_names += entry.event.fields[:2]
         volume_keys = dict.fromkeys(name.casefold() for name in volume_names)
         return EventSubjects(

@@ -9,7 +9,7 @@ from statistics import median_low
 
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between, first_between
-from hvgui.lab.incidents.from_logs.forms import REPORTS_OF_LOSS, Sign
+from hvgui.lab.incidents.from_logs.event_schemas import REPORTS_OF_LOSS, EventMeaning
 
 _NEGLIGIBLE_MS = 5 * SECOND_MS
 _MAX_APART_MS = 15 * MINUTE_MS
@@ -19,7 +19,7 @@ _FIRST_SYNCHRONIZATION_MS = 30 * MINUTE_MS
 _MAX_JUMPS = 20
 _CLOCK_SET = 1
 _ROLE_MOVED = 1641
-_ARRIVALS = frozenset({Sign.WINDOWS_STARTED, Sign.UNCLEAN_END, Sign.JOINED})
+_ARRIVALS = frozenset({EventMeaning.WINDOWS_STARTED, EventMeaning.UNCLEAN_END, EventMeaning.JOINED})
 
 _SharedEvents = dict[tuple[object, ...], list[LogEntry]]
 """A node's entries that another node logs at the same moment, by a key that is equal on both."""
@@ -27,7 +27,7 @@ _SharedEvents = dict[tuple[object, ...], list[LogEntry]]
 
 def undo_clock_jumps(entries: Sequence[LogEntry]) -> None:
     """Move the entries of one node that were logged before its clock was set, but read afterward."""
-    settings = [entry for entry in entries if entry.event.number == _CLOCK_SET and entry.sign is Sign.CLOCK_SET]
+    settings = [entry for entry in entries if entry.event.number == _CLOCK_SET and entry.sign is EventMeaning.CLOCK_SET]
     jumps = [setting for setting in settings if abs(_jump_ms(setting)) > _NEGLIGIBLE_MS]
     for jump in jumps[-_MAX_JUMPS:]:
         jump_ms = _jump_ms(jump)
@@ -46,7 +46,10 @@ def _jump_ms(setting: LogEntry) -> int:
 def _logged_by_old_clock(entries: Sequence[LogEntry], jump: LogEntry, old_ms: int) -> list[LogEntry]:
     earlier = [entry for entry in entries if _is_before(entry, jump, old_ms)]
     for start in reversed(earlier):
-        if start.sign is Sign.WINDOWS_STARTED and 0 <= old_ms - start.event.time_ms <= _FIRST_SYNCHRONIZATION_MS:
+        if (
+            start.sign is EventMeaning.WINDOWS_STARTED
+            and 0 <= old_ms - start.event.time_ms <= _FIRST_SYNCHRONIZATION_MS
+        ):
             # The server has started with a wrong hardware clock, which says nothing about the time before.
             earlier = [entry for entry in earlier if not _is_before(entry, start, start.event.time_ms)]
             break
@@ -105,7 +108,7 @@ def _shared_events(entries: Sequence[LogEntry]) -> _SharedEvents:
             shared[entry.sign, entry.named_node].append(entry)
             # Two nodes also name each other if one fails after the other, but then the first has returned in between.
             has_returned = first_between(arrivals, entry.time_ms - 2 * _MAX_APART_MS, entry.time_ms)
-            if entry.sign is Sign.REMOVED and not has_returned:
+            if entry.sign is EventMeaning.REMOVED and not has_returned:
                 shared[(frozenset((entry.node, entry.named_node)),)].append(entry)
     return shared
 

@@ -7,8 +7,8 @@ from collections.abc import Container, Sequence
 from typing import NamedTuple
 
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, NEVER_MS
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, ClusterStop, LoggedFailure
-from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 
 _SHORTEST_RESTART_MS = 2 * MINUTE_MS
@@ -56,7 +56,9 @@ def _certain_absence(failure: LoggedFailure, *, is_lasting: bool) -> _TimeAway |
     from_ms = failure.noticed_ms
     if failure.was_alive:
         # It may have been on the side that went on, unless it says itself that it has stopped.
-        stops = [entry for entry in failure.evidence if entry.sign is Sign.NO_QUORUM and entry.node == failure.name]
+        stops = [
+            entry for entry in failure.evidence if entry.sign is EventMeaning.NO_QUORUM and entry.node == failure.name
+        ]
         if not stops:
             return None
         from_ms = stops[0].time_ms

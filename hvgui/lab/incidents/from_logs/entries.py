@@ -9,7 +9,7 @@ from operator import attrgetter
 import msgspec
 
 from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent
-from hvgui.lab.incidents.from_logs.forms import Sign
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 
 SECOND_MS = 1_000
 MINUTE_MS = 60_000
@@ -23,7 +23,7 @@ class LogEntry(msgspec.Struct, eq=False, gc=False):
     time_ms: int
     node: str
     """The `node_key` of the node that logged it."""
-    sign: Sign
+    sign: EventMeaning
     event: WindowsEvent
     excerpt: LogExcerpt
     """The first excerpt that contained it."""
@@ -33,7 +33,7 @@ class LogEntry(msgspec.Struct, eq=False, gc=False):
         """Return a key that is equal for entries with the same meaning. Floods of events are cached by it."""
         event = self.event
         fields = event.fields
-        if self.sign is Sign.GUEST_CRASHED:
+        if self.sign is EventMeaning.GUEST_CRASHED:
             fields = fields[:3]  # The parameters of a stop error differ each time.
         return self.node, event.provider, event.number, event.version, event.level, fields, event.message
 

@@ -10,7 +10,7 @@ from hvgui.cluster.results.incident import EvidenceSource, IncidentEvidence
 from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.names import list_names
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, LogEntry
-from hvgui.lab.incidents.from_logs.forms import Sign
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.wording import first_field, sentence_of
 
 
@@ -63,12 +63,12 @@ class EvidenceWriter:
             event_number=event.number,
             logged_on=(event.node,),
             events=(event,),
-            is_unknown_form=entry.sign is Sign.UNKNOWN_FORM,
+            is_unknown_form=entry.sign is EventMeaning.UNKNOWN_FORM,
         )
 
     def _sentence(self, entry: LogEntry, names: str | None, cut_off: Container[str]) -> str:
         # Without `names`, it's about the entry's own first field.
-        is_accusation = entry.node in cut_off and entry.sign is Sign.REMOVED
+        is_accusation = entry.node in cut_off and entry.sign is EventMeaning.REMOVED
         key = (entry.content, names, is_accusation)
         sentence = self._sentences.get(key)
         if sentence is not None:

@@ -7,8 +7,8 @@ from collections import defaultdict
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry, first_between
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedState, LoggedVm
-from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
 
@@ -27,7 +27,7 @@ class FullVolumes:
         self._node_names = logs.node_names
         self._latest: dict[str, LoggedFailure] = {}
         self._reports: dict[LoggedVm, list[LogEntry]] = defaultdict(list)
-        for entry in logs.of(Sign.VM_OUT_OF_SPACE):
+        for entry in logs.of(EventMeaning.VM_OUT_OF_SPACE):
             self._reports[vms.of_worker(entry)].append(entry)
 
     def behind(self, vm: LoggedVm, pause: LogEntry) -> LoggedFailure | None:

@@ -5,8 +5,8 @@ from __future__ import annotations
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
+from hvgui.lab.incidents.from_logs.event_schemas import OF_FAILED_ROLE, EventMeaning
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedState, LoggedVm
-from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 
 RECOVERY_MS = 30 * MINUTE_MS
@@ -108,25 +108,25 @@ class OpenInterruptions:
         del self.by_vm[vm], self._failure_of[vm]
         interruption.ended_ms = max(entry.time_ms, interruption.states[-1].since_ms)
         interruption.came_back_on = entry.node
-        interruption.is_exact &= entry.sign is Sign.VM_CONTINUED and entry.node == interruption.ran_on
-        if entry.sign is Sign.VM_CONTINUED:
+        interruption.is_exact &= entry.sign is EventMeaning.VM_CONTINUED and entry.node == interruption.ran_on
+        if entry.sign is EventMeaning.VM_CONTINUED:
             interruption.recovery = VmRecovery.RESUMED
             interruption.is_timed = interruption.states[0].state is not SpanState.UNKNOWN
         else:
             interruption.recovery = VmRecovery.RESTARTED
             # The end of a guest's own restart isn't logged.
-            interruption.is_timed = interruption.has_known_beginning and entry.sign is not Sign.GUEST_RESTARTED
+            interruption.is_timed = interruption.has_known_beginning and entry.sign is not EventMeaning.GUEST_RESTARTED
 
     def _is_recovery(self, interruption: LoggedInterruption, failure: LoggedFailure, entry: LogEntry) -> bool:
         """Return whether a start ends this interruption, rather than coming after a recovery that wasn't read."""
         since_ms, state = interruption.states[-1]
         is_late = entry.time_ms - since_ms > RECOVERY_MS
-        if entry.sign in (Sign.VM_RESET, Sign.GUEST_RESTARTED):
+        if entry.sign in (EventMeaning.VM_RESET, EventMeaning.GUEST_RESTARTED):
             # Only a running VM is reset, so after the failure of anything else it had been back before.
             return not is_late and (failure.kind is IncidentPartKind.VM or state is SpanState.PAUSED)
-        if entry.sign is Sign.VM_CONTINUED and state is SpanState.PAUSED:
+        if entry.sign is EventMeaning.VM_CONTINUED and state is SpanState.PAUSED:
             return self._logs.coverage.covers(entry.node, WindowsLog.WORKER, since_ms, entry.time_ms)
-        if entry.sign is Sign.VM_CONTINUED and interruption.vm.stop is None:
+        if entry.sign is EventMeaning.VM_CONTINUED and interruption.vm.stop is None:
             return not is_late and entry.event.number != _RESUMED_FROM_ORDINARY_PAUSE
         if not is_late:
             return True

@@ -11,7 +11,7 @@ from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.lab.incidents.from_logs.clocks import estimate_clocks, undo_clock_jumps
 from hvgui.lab.incidents.from_logs.coverage import LogCoverage, ReadSpan
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, SECOND_MS, LogEntry, node_key
-from hvgui.lab.incidents.from_logs.forms import REPORTS_OF_LOSS, Sign, form_of
+from hvgui.lab.incidents.from_logs.event_schemas import REPORTS_OF_LOSS, EventMeaning, form_of
 
 KNOWN_CLOCK_SLACK_MS = 10 * SECOND_MS
 UNKNOWN_CLOCK_SLACK_MS = 6 * MINUTE_MS
@@ -39,12 +39,12 @@ class JoinedLogs:
         is_standalone = cluster is not None and cluster.is_standalone
         self.coverage = LogCoverage([self._corrected(span) for span in spans], is_standalone=is_standalone)
         self.entries = sorted(chain.from_iterable(self.by_node.values()), key=BY_TIME)
-        self._by_sign: dict[Sign, list[LogEntry]] = defaultdict(list)
+        self._by_sign: dict[EventMeaning, list[LogEntry]] = defaultdict(list)
         for entry in self.entries:
             self._by_sign[entry.sign].append(entry)
         self._name_other_nodes(cluster)
 
-    def of(self, *signs: Sign) -> list[LogEntry]:
+    def of(self, *signs: EventMeaning) -> list[LogEntry]:
         """Return the entries with any of these meanings."""
         return sorted(chain.from_iterable(self._by_sign[sign] for sign in signs), key=BY_TIME)
 

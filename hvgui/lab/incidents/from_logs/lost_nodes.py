@@ -8,8 +8,8 @@ from collections.abc import Mapping, Sequence
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
+from hvgui.lab.incidents.from_logs.event_schemas import REPORTS_OF_LOSS, EventMeaning
 from hvgui.lab.incidents.from_logs.failures import LoggedFailure
-from hvgui.lab.incidents.from_logs.forms import REPORTS_OF_LOSS, Sign
 from hvgui.lab.incidents.from_logs.joined_logs import KNOWN_CLOCK_SLACK_MS, JoinedLogs
 from hvgui.lab.incidents.from_logs.restarts import LoggedRestart
 
@@ -23,7 +23,7 @@ _AT_ONCE_MS = 5 * SECOND_MS
 def lost_nodes(logs: JoinedLogs, restarts: Mapping[str, Sequence[LoggedRestart]]) -> list[LoggedFailure]:
     """Return each loss of a node, beginning when it was noticed. Only nodes that were cut off get a cause here."""
     regroups: list[list[LogEntry]] = []
-    for entry in logs.of(*REPORTS_OF_LOSS, Sign.NO_QUORUM):
+    for entry in logs.of(*REPORTS_OF_LOSS, EventMeaning.NO_QUORUM):
         if not regroups or not _continues(regroups[-1], entry):
             regroups.append([])
         regroups[-1].append(entry)
@@ -33,7 +33,7 @@ def lost_nodes(logs: JoinedLogs, restarts: Mapping[str, Sequence[LoggedRestart]]
 def _continues(regroup: list[LogEntry], entry: LogEntry) -> bool:
     if entry.time_ms - regroup[0].time_ms > _ARBITRATION_MS:
         return False
-    return entry.sign is Sign.NO_QUORUM or entry.time_ms - regroup[-1].time_ms <= _REGROUP_MS
+    return entry.sign is EventMeaning.NO_QUORUM or entry.time_ms - regroup[-1].time_ms <= _REGROUP_MS
 
 
 def fitting_restarts(restarts: Sequence[LoggedRestart], noticed_ms: int, slack_ms: int) -> list[LoggedRestart]:
@@ -63,14 +63,14 @@ class _Regroup:
         self._entries = entries
         self._logs = logs
         self._restarts = restarts
-        self._without_quorum = {entry.node for entry in entries if entry.sign is Sign.NO_QUORUM}
+        self._without_quorum = {entry.node for entry in entries if entry.sign is EventMeaning.NO_QUORUM}
         self._reports_about: dict[str, list[LogEntry]] = defaultdict(list)
         self._named_by: dict[str, set[str]] = defaultdict(set)
         """The nodes that each one has removed."""
         for entry in entries:
-            if entry.sign is not Sign.NO_QUORUM:
+            if entry.sign is not EventMeaning.NO_QUORUM:
                 self._reports_about[entry.named_node].append(entry)
-            if entry.sign is Sign.REMOVED and entry.named_node != entry.node:
+            if entry.sign is EventMeaning.REMOVED and entry.named_node != entry.node:
                 self._named_by[entry.node].add(entry.named_node)
         # A node has "ended" if its own log shows a restart. An "outsider" kept running, but outside the cluster.
         self._ended = {node for node in self._reports_about if self._has_ended(node)}
@@ -101,7 +101,7 @@ class _Regroup:
         for node in nodes:
             reported_ms = next(entry.time_ms for entry in self._entries if entry.node == node)
             earlier = entries_between(self._logs.by_node[node], reported_ms - slack_ms, reported_ms)
-            if any(entry.sign is Sign.JOINED for entry in earlier):
+            if any(entry.sign is EventMeaning.JOINED for entry in earlier):
                 return True
         return False
 
@@ -116,7 +116,7 @@ class _Regroup:
         """Return whether a node's own log confirms that it was out of the cluster."""
         reported_ms = self._reports_about[node][0].time_ms
         later = entries_between(self._logs.by_node.get(node, ()), reported_ms, reported_ms + _REJOIN_MS)
-        return any(entry.sign is Sign.JOINED for entry in later)
+        return any(entry.sign is EventMeaning.JOINED for entry in later)
 
     def _is_outside(self, node: str) -> bool:
         if node in self._without_quorum:
@@ -134,7 +134,7 @@ class _Regroup:
 
     def _weakness(self, node: str) -> tuple[int, bool]:
         """Return a sort key for two nodes that name each other. The greater one is taken to be outside."""
-        is_isolated = any(report.sign is not Sign.REMOVED for report in self._reports_about.get(node, ()))
+        is_isolated = any(report.sign is not EventMeaning.REMOVED for report in self._reports_about.get(node, ()))
         return len(self._named_by[node]), is_isolated
 
     def _trusted_reports(self, node: str) -> list[LogEntry]:

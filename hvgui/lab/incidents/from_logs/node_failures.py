@@ -16,8 +16,8 @@ from hvgui.lab.incidents.from_logs.entries import (
     first_between,
     node_key,
 )
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, FailureIndex, LoggedFailure, LoggedState
-from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.lost_nodes import fitting_restarts, lost_nodes
 from hvgui.lab.incidents.from_logs.restarts import LoggedRestart, alive_stamp_ms, restarts_in
@@ -26,8 +26,8 @@ _LATE_REPORT_MS = 10 * MINUTE_MS
 _JOINING_MS = 30 * MINUTE_MS
 _TOLD_OF_OWN_QUARANTINE = 1676
 _ABOUT_A_NODE = (
-    *(Sign.JOINED, Sign.SERVICE_STOPPED, Sign.NOT_ISOLATED, Sign.MONITORED),
-    *(Sign.ROLE_MOVED, Sign.KEPT_IN_QUARANTINE),
+    *(EventMeaning.JOINED, EventMeaning.SERVICE_STOPPED, EventMeaning.NOT_ISOLATED, EventMeaning.MONITORED),
+    *(EventMeaning.ROLE_MOVED, EventMeaning.KEPT_IN_QUARANTINE),
 )
 _Candidates = Sequence[tuple[LoggedFailure, list[LoggedRestart]]]
 
@@ -52,9 +52,12 @@ def move_target(move: LogEntry) -> str:
 
 
 def _subject_of(entry: LogEntry) -> str:
-    if entry.sign is Sign.ROLE_MOVED:
+    if entry.sign is EventMeaning.ROLE_MOVED:
         return move_target(entry)
-    if entry.sign in (Sign.JOINED, Sign.SERVICE_STOPPED) or entry.event.number == _TOLD_OF_OWN_QUARANTINE:
+    if (
+        entry.sign in (EventMeaning.JOINED, EventMeaning.SERVICE_STOPPED)
+        or entry.event.number == _TOLD_OF_OWN_QUARANTINE
+    ):
         return entry.node
     return entry.named_node
 
@@ -63,7 +66,7 @@ class _NodeHistory:
     """Finds all failures of one node, from its losses, its restarts and the entries about it."""
 
     def __init__(self, node: str, logs: JoinedLogs) -> None:
-        self.about: dict[Sign, list[LogEntry]] = defaultdict(list)
+        self.about: dict[EventMeaning, list[LogEntry]] = defaultdict(list)
         self._node = node
         self._logs = logs
         self._losses: list[LoggedFailure] = []
@@ -78,7 +81,7 @@ class _NodeHistory:
     def _is_same_loss(self, earlier: LoggedFailure, later: LoggedFailure) -> bool:
         if later.noticed_ms - earlier.noticed_ms > _LATE_REPORT_MS or later.was_alive != earlier.was_alive:
             return False
-        if first_between(self.about[Sign.JOINED], earlier.noticed_ms, later.noticed_ms):
+        if first_between(self.about[EventMeaning.JOINED], earlier.noticed_ms, later.noticed_ms):
             return False
         earlier_reports = {(entry.node, entry.sign) for entry in earlier.evidence}
         return earlier_reports.isdisjoint((entry.node, entry.sign) for entry in later.evidence)
@@ -123,7 +126,7 @@ class _NodeHistory:
             if started_ms - from_ms > _JOINING_MS and alive_stamp_ms(restart) is None:
                 # The node may have rejoined, and ended much later for another reason.
                 is_next &= self._logs.coverage.covers(self._node, WindowsLog.CLUSTER, from_ms, started_ms)
-            was_back = first_between(self.about[Sign.ROLE_MOVED], from_ms, started_ms - loss.slack_ms)
+            was_back = first_between(self.about[EventMeaning.ROLE_MOVED], from_ms, started_ms - loss.slack_ms)
             if is_next and not was_back:
                 candidates.append(restart)
         return candidates
@@ -141,8 +144,10 @@ class _NodeHistory:
             failure.left_ms = self._service_stop_before(restart.stop).time_ms
 
     def _service_stop_before(self, shutdown: LogEntry) -> LogEntry:
-        stops = entries_between(self.about[Sign.SERVICE_STOPPED], shutdown.time_ms - _LATE_REPORT_MS, shutdown.time_ms)
-        if not stops or first_between(self.about[Sign.JOINED], stops[-1].time_ms, shutdown.time_ms):
+        stops = entries_between(
+            self.about[EventMeaning.SERVICE_STOPPED], shutdown.time_ms - _LATE_REPORT_MS, shutdown.time_ms
+        )
+        if not stops or first_between(self.about[EventMeaning.JOINED], stops[-1].time_ms, shutdown.time_ms):
             return shutdown
         return stops[-1]
 
@@ -161,7 +166,7 @@ class _NodeHistory:
         return failure
 
     def _service_stops(self, others: FailureIndex) -> Iterator[LoggedFailure]:
-        for stop in self.about[Sign.SERVICE_STOPPED]:
+        for stop in self.about[EventMeaning.SERVICE_STOPPED]:
             during = others.latest(self._node, stop.time_ms + MINUTE_MS)
             if during is None or not during.lasts_until(stop.time_ms):
                 failure = LoggedFailure(IncidentPartKind.NODE, self._node, stop.time_ms, [stop], is_orderly=True)
@@ -171,11 +176,11 @@ class _NodeHistory:
     def _unreported_quarantines(self, others: FailureIndex) -> Iterator[LoggedFailure]:
         """Yield a loss for the first refusal of each quarantine whose beginning isn't in the logs."""
         refused_ms = None
-        for refusal in self.about[Sign.KEPT_IN_QUARANTINE]:
+        for refusal in self.about[EventMeaning.KEPT_IN_QUARANTINE]:
             during = others.latest(self._node, refusal.time_ms)
             if during is not None and during.lasts_until(refusal.time_ms):
                 continue
-            if refused_ms is None or first_between(self.about[Sign.JOINED], refused_ms, refusal.time_ms):
+            if refused_ms is None or first_between(self.about[EventMeaning.JOINED], refused_ms, refusal.time_ms):
                 refused_ms = refusal.time_ms
                 yield LoggedFailure(IncidentPartKind.NODE, self._node, refused_ms, [refusal], has_known_beginning=False)
 
@@ -192,14 +197,14 @@ class _NodeHistory:
     def _return_ms(self, failure: LoggedFailure, latest_ms: int) -> int | None:
         restart = self._restart_of.get(failure)
         if restart is not None and restart.started_ms is not None:
-            join = first_between(self.about[Sign.JOINED], restart.started_ms, restart.started_ms + _JOINING_MS)
+            join = first_between(self.about[EventMeaning.JOINED], restart.started_ms, restart.started_ms + _JOINING_MS)
             if join is None or join.time_ms > latest_ms:
                 return max(failure.noticed_ms, restart.started_ms)
             return max(failure.noticed_ms, join.time_ms)
-        join = first_between(self.about[Sign.JOINED], failure.noticed_ms, latest_ms)
-        move = first_between(self.about[Sign.ROLE_MOVED], failure.noticed_ms + MINUTE_MS, latest_ms)
+        join = first_between(self.about[EventMeaning.JOINED], failure.noticed_ms, latest_ms)
+        move = first_between(self.about[EventMeaning.ROLE_MOVED], failure.noticed_ms + MINUTE_MS, latest_ms)
         if join is None and failure.was_alive:
-            join = first_between(self.about[Sign.NOT_ISOLATED], failure.noticed_ms, latest_ms)
+            join = first_between(self.about[EventMeaning.NOT_ISOLATED], failure.noticed_ms, latest_ms)
         return min((entry.time_ms for entry in (join, move) if entry is not None), default=None)
 
     def _find_states(self, failure: LoggedFailure) -> None:
@@ -211,9 +216,9 @@ class _NodeHistory:
         if restart is not None and restart.stop is not None:
             failure.states = [LoggedState(restart.stop.time_ms, absent_state)]
         reports = {entry.sign: entry for entry in failure.evidence if _is_about(entry, self._node)}
-        if Sign.ISOLATED in reports:
+        if EventMeaning.ISOLATED in reports:
             failure.states = [LoggedState(failure.began_ms, SpanState.ISOLATED)]
-            isolated_ms = reports[Sign.ISOLATED].time_ms
+            isolated_ms = reports[EventMeaning.ISOLATED].time_ms
             if failure.has_known_beginning and failure.began_ms < isolated_ms:
                 failure.states = [
                     LoggedState(failure.began_ms, absent_state),
@@ -221,7 +226,7 @@ class _NodeHistory:
                 ]
             ends = [
                 first_between(self.about[sign], isolated_ms, failure.ended_ms or NEVER_MS)
-                for sign in (Sign.NOT_ISOLATED, Sign.MONITORED)
+                for sign in (EventMeaning.NOT_ISOLATED, EventMeaning.MONITORED)
             ]
             if ends_ms := [end.time_ms for end in ends if end is not None]:
                 failure.states.append(LoggedState(min(ends_ms), absent_state))
@@ -229,8 +234,8 @@ class _NodeHistory:
     def _find_quarantine(self, failure: LoggedFailure, next_ms: int) -> None:
         # The node that has decided on it may not have been read. Each refusal to join also shows it.
         until_ms = min(failure.ended_ms or NEVER_MS, next_ms)
-        refusals = entries_between(self.about[Sign.KEPT_IN_QUARANTINE], failure.began_ms, until_ms)
-        reports = [entry for entry in failure.evidence if entry.sign is Sign.QUARANTINED]
+        refusals = entries_between(self.about[EventMeaning.KEPT_IN_QUARANTINE], failure.began_ms, until_ms)
+        reports = [entry for entry in failure.evidence if entry.sign is EventMeaning.QUARANTINED]
         signs = [*(entry for entry in reports if _is_about(entry, self._node)), *refusals]
         if signs:
             failure.quarantine = signs[0]

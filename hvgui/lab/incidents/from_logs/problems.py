@@ -7,14 +7,14 @@ from collections.abc import Iterable
 
 from hvgui.cluster.results.incident import IncidentPartKind, SpanState, Symptom
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, LogEntry
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedState, LoggedVm
-from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.interruptions import RETRY_MS
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.shared_failures import accompanies_node
 from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
 
-_SYMPTOMS = {Sign.MIGRATION_FAILED: Symptom.MIGRATION_FAILED, Sign.MERGE_FAILED: Symptom.MERGE_FAILED}
+_SYMPTOMS = {EventMeaning.MIGRATION_FAILED: Symptom.MIGRATION_FAILED, EventMeaning.MERGE_FAILED: Symptom.MERGE_FAILED}
 _EFFECTS_OF_FAILED_NAME = (1195, 1196, 1206, 1207)
 """Events that follow from a failed network name.
 
@@ -25,12 +25,12 @@ Without its logon, a name can update neither DNS nor its computer object.
 def failed_operations(logs: JoinedLogs, vms: LoggedVms) -> list[LoggedFailure]:
     """Return the failed migrations and merges, each with its retries."""
     failures = []
-    latest: dict[tuple[LoggedVm, Sign], LoggedFailure] = {}
+    latest: dict[tuple[LoggedVm, EventMeaning], LoggedFailure] = {}
     unfinished_merges: dict[LoggedVm, list[LoggedFailure]] = defaultdict(list)
-    for entry in logs.of(*_SYMPTOMS, Sign.MERGE_FINISHED):
+    for entry in logs.of(*_SYMPTOMS, EventMeaning.MERGE_FINISHED):
         vm = vms.of_operation(entry)
-        if entry.sign is Sign.MERGE_FINISHED:
-            latest.pop((vm, Sign.MERGE_FAILED), None)
+        if entry.sign is EventMeaning.MERGE_FINISHED:
+            latest.pop((vm, EventMeaning.MERGE_FAILED), None)
             for merge in unfinished_merges.pop(vm, ()):
                 merge.evidence.append(entry)
                 merge.ended_ms = entry.time_ms
@@ -41,10 +41,10 @@ def failed_operations(logs: JoinedLogs, vms: LoggedVms) -> list[LoggedFailure]:
             failure.symptom = _SYMPTOMS[entry.sign]
             latest[vm, entry.sign] = failure
             failures.append(failure)
-            if entry.sign is Sign.MERGE_FAILED:
+            if entry.sign is EventMeaning.MERGE_FAILED:
                 unfinished_merges[vm].append(failure)
         failure.evidence.append(entry)
-        if entry.sign is Sign.MIGRATION_FAILED:
+        if entry.sign is EventMeaning.MIGRATION_FAILED:
             failure.ended_ms = entry.time_ms  # Unlike a merge, it leaves nothing undone.
     return failures
 
@@ -53,14 +53,14 @@ def failed_names(logs: JoinedLogs) -> list[LoggedFailure]:
     """Return the network names that couldn't be enabled, each with its retries. No event tells when one works again."""
     failures = []
     latest: dict[str, LoggedFailure] = {}
-    for entry in logs.of(Sign.NAME_FAILED, Sign.CONTEXT):
-        if entry.sign is Sign.CONTEXT and entry.event.number not in _EFFECTS_OF_FAILED_NAME:
+    for entry in logs.of(EventMeaning.NAME_FAILED, EventMeaning.CONTEXT):
+        if entry.sign is EventMeaning.CONTEXT and entry.event.number not in _EFFECTS_OF_FAILED_NAME:
             continue
         name = entry.event.fields[0]
         failure = latest.get(name)
         if failure is not None and entry.time_ms - failure.last_sign_ms <= RETRY_MS:
             failure.evidence.append(entry)
-        elif entry.sign is Sign.NAME_FAILED:
+        elif entry.sign is EventMeaning.NAME_FAILED:
             failure = LoggedFailure(IncidentPartKind.RESOURCE, name, entry.time_ms, [entry], evidence=[entry])
             failure.symptom = Symptom.NAME_FAILED
             latest[name] = failure
@@ -72,10 +72,10 @@ def redirections(logs: JoinedLogs, nodes: FailureIndex, volumes: FailureIndex) -
     """Return each time that a node reached a volume only through another node."""
     failures = []
     latest: dict[tuple[str, str], LoggedFailure] = {}
-    for entry in logs.of(Sign.REDIRECTED, Sign.DIRECT):
+    for entry in logs.of(EventMeaning.REDIRECTED, EventMeaning.DIRECT):
         key = (entry.event.fields[0], entry.node)
         failure = latest.get(key)
-        if entry.sign is Sign.DIRECT:
+        if entry.sign is EventMeaning.DIRECT:
             if failure is not None:
                 failure.evidence.append(entry)
                 failure.ended_ms = entry.time_ms

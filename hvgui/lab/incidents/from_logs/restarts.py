@@ -10,10 +10,14 @@ from datetime import UTC, datetime
 
 from hvgui.cluster.results.incident import IncidentCause
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, SECOND_MS, LogEntry
-from hvgui.lab.incidents.from_logs.forms import POWER_BUTTON_FIELD, Sign, leading_number
+from hvgui.lab.incidents.from_logs.event_schemas import POWER_BUTTON_FIELD, EventMeaning, leading_number
 
-_OF_UNCLEAN_END = frozenset({Sign.UNCLEAN_END, Sign.STOP_ERROR, Sign.LAST_ALIVE})
-_OF_RESTART = _OF_UNCLEAN_END | {Sign.WINDOWS_STARTED, Sign.WINDOWS_STOPPED, Sign.STOP_REQUESTED}
+_OF_UNCLEAN_END = frozenset({EventMeaning.UNCLEAN_END, EventMeaning.STOP_ERROR, EventMeaning.LAST_ALIVE})
+_OF_RESTART = _OF_UNCLEAN_END | {
+    EventMeaning.WINDOWS_STARTED,
+    EventMeaning.WINDOWS_STOPPED,
+    EventMeaning.STOP_REQUESTED,
+}
 _SHUTDOWN_MS = 60 * MINUTE_MS
 """A shutdown may drain the node and install updates. An older request is taken to have been canceled."""
 _REPORTING_MS = 30 * MINUTE_MS
@@ -28,7 +32,7 @@ class LoggedRestart:
 
     requests: list[LogEntry] = field(default_factory=list)
     stop: LogEntry | None = None
-    at_start: dict[Sign, LogEntry] = field(default_factory=dict)
+    at_start: dict[EventMeaning, LogEntry] = field(default_factory=dict)
     """What Windows logged when it started again, which includes how it had ended."""
     last_alive_ms: int | None = None
     """The node's last sign of life before it."""
@@ -51,14 +55,14 @@ class LoggedRestart:
     @property
     def stop_code(self) -> int:
         """Return the code of its stop error, or 0."""
-        return self._number(Sign.UNCLEAN_END, 0) or self._number(Sign.STOP_ERROR, 0)
+        return self._number(EventMeaning.UNCLEAN_END, 0) or self._number(EventMeaning.STOP_ERROR, 0)
 
     @property
     def cause(self) -> IncidentCause:
         """Return how Windows ended. Without a code, a power loss, a hang and a reset look the same."""
-        if self.stop_code or Sign.STOP_ERROR in self.at_start:
+        if self.stop_code or EventMeaning.STOP_ERROR in self.at_start:
             return IncidentCause.CRASH
-        if self._number(Sign.UNCLEAN_END, POWER_BUTTON_FIELD):
+        if self._number(EventMeaning.UNCLEAN_END, POWER_BUTTON_FIELD):
             return IncidentCause.POWER_BUTTON
         if self.is_unclean:
             return IncidentCause.UNCLEAN_END
@@ -73,7 +77,7 @@ class LoggedRestart:
             return ""
         return " and ".join(dict.fromkeys(map(_requester, self.requests)))
 
-    def _number(self, sign: Sign, position: int) -> int:
+    def _number(self, sign: EventMeaning, position: int) -> int:
         if sign not in self.at_start:
             return 0
         return leading_number(self.at_start[sign].event.fields[position])
@@ -95,14 +99,14 @@ def restarts_in(entries: Sequence[LogEntry]) -> list[LoggedRestart]:
     for entry in entries:
         if entry.sign not in _OF_RESTART:
             continue
-        if entry.sign is Sign.STOP_REQUESTED:
+        if entry.sign is EventMeaning.STOP_REQUESTED:
             requests.append(entry)
             continue
         if not restarts or not _belongs_to(restarts[-1], entry):
             recent = [request for request in requests if entry.time_ms - request.time_ms <= _SHUTDOWN_MS]
             restarts.append(LoggedRestart(recent))
             requests = []
-        if entry.sign is Sign.WINDOWS_STOPPED:
+        if entry.sign is EventMeaning.WINDOWS_STOPPED:
             restarts[-1].stop = entry
         else:
             restarts[-1].at_start[entry.sign] = entry
@@ -112,12 +116,12 @@ def restarts_in(entries: Sequence[LogEntry]) -> list[LoggedRestart]:
 
 
 def _belongs_to(restart: LoggedRestart, entry: LogEntry) -> bool:
-    if entry.sign is Sign.WINDOWS_STOPPED:
+    if entry.sign is EventMeaning.WINDOWS_STOPPED:
         # Older inventories have the same event without its fields and its fractions of a second.
         return restart.stop is not None and entry.time_ms - restart.stop.time_ms <= SECOND_MS
     if restart.started_ms is None:
         return True
-    if entry.sign is Sign.WINDOWS_STARTED or entry.sign in restart.at_start:
+    if entry.sign is EventMeaning.WINDOWS_STARTED or entry.sign in restart.at_start:
         return entry.time_ms - restart.started_ms <= _EARLY_START_MS
     return entry.time_ms - restart.started_ms <= _REPORTING_MS
 
@@ -139,7 +143,7 @@ def _last_alive_ms(restart: LoggedRestart, entries: Sequence[LogEntry]) -> int |
 
 def alive_stamp_ms(restart: LoggedRestart) -> int | None:
     """Return the moment in event 6008. Its texts are in a local format, but its data has UTC at byte 16."""
-    entry = restart.at_start.get(Sign.LAST_ALIVE)
+    entry = restart.at_start.get(EventMeaning.LAST_ALIVE)
     if entry is None or not entry.event.fields:
         return None
     try:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from hvgui.cluster.results.incident import IncidentPartKind, SpanState, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
+from hvgui.lab.incidents.from_logs.event_schemas import OF_FAILED_ROLE, EventMeaning, is_orphaned
 from hvgui.lab.incidents.from_logs.failures import (
     FailureIndex,
     LoggedFailure,
@@ -14,7 +15,6 @@ from hvgui.lab.incidents.from_logs.failures import (
     LoggedState,
     LoggedVm,
 )
-from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign, is_orphaned
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS, RETRY_MS
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.shared_failures import is_logged_outside
@@ -51,10 +51,10 @@ class RoleTracer:
 
     def trace(self) -> list[LoggedFailure]:
         """Add the roles of lost nodes to those failures. Returns the failures of roles and their resources."""
-        for entry in self._logs.of(*OF_FAILED_ROLE, Sign.ROLE_STATE, Sign.ROLE_ONLINE):
+        for entry in self._logs.of(*OF_FAILED_ROLE, EventMeaning.ROLE_STATE, EventMeaning.ROLE_ONLINE):
             if entry.sign in OF_FAILED_ROLE:
                 self._on_failure(entry)
-            elif entry.sign is Sign.ROLE_ONLINE or entry.event.fields[2].casefold() == "online":
+            elif entry.sign is EventMeaning.ROLE_ONLINE or entry.event.fields[2].casefold() == "online":
                 self._on_online(entry)
             elif is_orphaned(entry.event):
                 self._on_orphaned(entry)
@@ -62,7 +62,7 @@ class RoleTracer:
 
     def _on_failure(self, entry: LogEntry) -> None:
         role = entry.event.fields[0]
-        if entry.sign is Sign.RESOURCE_FAILED:
+        if entry.sign is EventMeaning.RESOURCE_FAILED:
             if self._vms.of_failed_resource(entry) is not None:
                 return
             role = entry.event.fields[1]
@@ -78,14 +78,14 @@ class RoleTracer:
         if open_role.interruption is not None:
             return
         open_role.next_sign_by_ms = max(open_role.next_sign_by_ms, entry.time_ms + RETRY_MS)
-        if entry.sign is Sign.ROLE_GIVEN_UP:
+        if entry.sign is EventMeaning.ROLE_GIVEN_UP:
             open_role.next_sign_by_ms = entry.time_ms + _FAILOVER_PERIOD_MS
 
     def _failure_behind(self, entry: LogEntry) -> LoggedFailure | None:
         """Return the failure of a node or the witness that explains why a role has failed, if there is one."""
         if is_logged_outside(entry, self._nodes):
             return self._nodes.absence_at(entry)
-        if entry.sign is Sign.RESOURCE_FAILED:
+        if entry.sign is EventMeaning.RESOURCE_FAILED:
             return None
         # A failed witness takes the cluster's own role with it.
         for witness in self._witnesses.latest_of_each(entry.time_ms):
@@ -95,7 +95,7 @@ class RoleTracer:
 
     def _own_failure(self, role: str, entry: LogEntry) -> LoggedFailure:
         failure = LoggedFailure(IncidentPartKind.ROLE, role, entry.time_ms, [entry])
-        if entry.sign is Sign.RESOURCE_FAILED:
+        if entry.sign is EventMeaning.RESOURCE_FAILED:
             failure.kind = IncidentPartKind.RESOURCE
             failure.name = entry.event.fields[0]
             failure.role = role

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedState
-from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 
 AUTOMATIC_PAUSE = "c0130021"
@@ -25,11 +25,11 @@ def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure
     """Return the pauses and losses of volumes. These logs don't have their ends, so each ends with its last event."""
     failures = []
     latest: dict[str, LoggedFailure] = {}
-    joins = logs.of(Sign.JOINED)
-    for entry in logs.of(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST):
+    joins = logs.of(EventMeaning.JOINED)
+    for entry in logs.of(EventMeaning.VOLUME_PAUSED, EventMeaning.VOLUME_LOST):
         name = entry.event.fields[0]
         status = entry.event.fields[2].lower()
-        if entry.sign is Sign.VOLUME_PAUSED and AUTOMATIC_PAUSE in status:
+        if entry.sign is EventMeaning.VOLUME_PAUSED and AUTOMATIC_PAUSE in status:
             continue
         recent_joins = entries_between(joins, entry.time_ms - MINUTE_MS, entry.time_ms)
         if is_logged_outside(entry, nodes) or any(join.node == entry.node for join in recent_joins):
@@ -69,7 +69,7 @@ def is_logged_outside(entry: LogEntry, nodes: FailureIndex) -> bool:
 def witness_failures(logs: JoinedLogs) -> list[LoggedFailure]:
     """Return the failures of the witness, each with its retries."""
     failures: list[LoggedFailure] = []
-    for entry in logs.of(Sign.WITNESS_FAILED):
+    for entry in logs.of(EventMeaning.WITNESS_FAILED):
         if not failures or not failures[-1].lasts_until(entry.time_ms - _WITNESS_RETRY_MS):
             failures.append(_new_failure(IncidentPartKind.WITNESS, entry.event.fields[0], IncidentCause.WITNESS, entry))
         else:
@@ -82,10 +82,10 @@ def network_failures(logs: JoinedLogs) -> list[LoggedFailure]:
     """Return the failures of networks, and of single nodes' adapters."""
     failures = []
     latest: dict[tuple[str, ...], LoggedFailure] = {}
-    for entry in logs.of(Sign.NETWORK_FAILED, Sign.NETWORK_UP):
+    for entry in logs.of(EventMeaning.NETWORK_FAILED, EventMeaning.NETWORK_UP):
         fields = entry.event.fields
         failure = latest.get(fields)
-        if entry.sign is Sign.NETWORK_UP:
+        if entry.sign is EventMeaning.NETWORK_UP:
             if failure is not None:
                 failure.ended_ms = entry.time_ms
                 failure.evidence.append(entry)

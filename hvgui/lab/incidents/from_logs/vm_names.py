@@ -10,16 +10,22 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.windows_events import EventProvider
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.lab.incidents.from_logs.entries import LogEntry, node_key
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning
 from hvgui.lab.incidents.from_logs.failures import LoggedVm
-from hvgui.lab.incidents.from_logs.forms import Sign
 
 _DECORATED_NAME = re.compile(r"SCVMM (.+) Resources|(?:SCVMM|Virtual Machine) (.+)")
 _CONFIGURATION_NAME = re.compile(r"Virtual Machine Configuration (.+)|SCVMM (.+) Configuration")
 _LIST_ITEM = re.compile(r"[^,;\r\n]+")
 _MAX_COMMAS_IN_NAME = 3
 _MAY_NAME_A_ROLE = (
-    *(Sign.UNKNOWN_FORM, Sign.ROUTINE, Sign.CONTEXT),
-    *(Sign.ROLE_FAILED, Sign.ROLE_GIVEN_UP, Sign.ROLE_ONLINE, Sign.ROLE_MOVED, Sign.ROLE_STATE),
+    *(EventMeaning.UNKNOWN_FORM, EventMeaning.ROUTINE, EventMeaning.CONTEXT),
+    *(
+        EventMeaning.ROLE_FAILED,
+        EventMeaning.ROLE_GIVEN_UP,
+        EventMeaning.ROLE_ONLINE,
+        EventMeaning.ROLE_MOVED,
+        EventMeaning.ROLE_STATE,
+    ),
 )
 _VM_TYPES = ("virtual machine", "virtual machine configuration")
 _OF_HYPER_V = "Microsoft-Windows-Hyper-V"
@@ -98,10 +104,10 @@ class LoggedVms:
     def named_by(self, entry: LogEntry) -> list[LoggedVm]:
         """Return the VMs that any event is about, also one of an unknown form."""
         event = entry.event
-        if entry.sign in (Sign.UNMONITORED, Sign.MONITORED):
+        if entry.sign in (EventMeaning.UNMONITORED, EventMeaning.MONITORED):
             return list(self.in_list(event.fields[1]))
         vm = None
-        if entry.sign is Sign.RESOURCE_FAILED:
+        if entry.sign is EventMeaning.RESOURCE_FAILED:
             vm = self.of_failed_resource(entry) or self.of_role(event.fields[1])
         elif event.fields and event.provider.startswith(_OF_HYPER_V):
             vm = self._of_hyper_v(event.fields)

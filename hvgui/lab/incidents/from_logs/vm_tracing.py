@@ -13,8 +13,8 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, Symptom, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
+from hvgui.lab.incidents.from_logs.event_schemas import EventMeaning, is_orphaned
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedVm
-from hvgui.lab.incidents.from_logs.forms import Sign, is_orphaned
 from hvgui.lab.incidents.from_logs.full_volumes import FullVolumes
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS, OpenInterruptions
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -31,11 +31,23 @@ _ADOPTION_MS = 5 * SECOND_MS
 _SAVED = 18510
 _TURNED_OFF = 18502
 OF_WORKER = (
-    *(Sign.VM_STARTED, Sign.VM_RESET, Sign.VM_CONTINUED, Sign.GUEST_RESTARTED, Sign.VM_STOPPED),
-    *(Sign.VM_TIMED_OUT, Sign.VM_PAUSED_CRITICAL, Sign.VM_OUT_OF_SPACE, Sign.GUEST_CRASHED, Sign.WATCHDOG_RESET),
+    *(
+        EventMeaning.VM_STARTED,
+        EventMeaning.VM_RESET,
+        EventMeaning.VM_CONTINUED,
+        EventMeaning.GUEST_RESTARTED,
+        EventMeaning.VM_STOPPED,
+    ),
+    *(
+        EventMeaning.VM_TIMED_OUT,
+        EventMeaning.VM_PAUSED_CRITICAL,
+        EventMeaning.VM_OUT_OF_SPACE,
+        EventMeaning.GUEST_CRASHED,
+        EventMeaning.WATCHDOG_RESET,
+    ),
 )
 """The events of Hyper-V that have a VM's name and ID."""
-_Handlers = dict[Sign, Callable[[LogEntry], None]]
+_Handlers = dict[EventMeaning, Callable[[LogEntry], None]]
 
 
 class VmTracer:
@@ -52,11 +64,11 @@ class VmTracer:
         self._open = OpenInterruptions(logs)
         self._on_node: dict[str, dict[LoggedVm, None]] = defaultdict(dict)
         self._own_failures: list[LoggedFailure] = []
-        self._failed_migrations = logs.of(Sign.MIGRATION_FAILED)
+        self._failed_migrations = logs.of(EventMeaning.MIGRATION_FAILED)
         self._vms = vms
         self.stops = VmStops()
         self.full_volumes = FullVolumes(logs, vms)
-        for start in logs.of(Sign.VM_STARTED):
+        for start in logs.of(EventMeaning.VM_STARTED):
             vms.of_worker(start).last_start_ms = start.time_ms
 
     def trace(self) -> list[LoggedFailure]:
@@ -74,26 +86,26 @@ class VmTracer:
 
     def _worker_handlers(self) -> _Handlers:
         return {
-            Sign.VM_STARTED: self._on_start,
-            Sign.VM_RESET: self._on_start,
-            Sign.VM_CONTINUED: self._on_start,
-            Sign.GUEST_RESTARTED: self._on_start,
-            Sign.VM_STOPPED: self._on_stop,
-            Sign.VM_TIMED_OUT: self._on_stop,
-            Sign.VM_PAUSED_CRITICAL: self._on_pause,
-            Sign.VM_OUT_OF_SPACE: self._on_pause,
-            Sign.GUEST_CRASHED: self._on_guest_crash,
-            Sign.WATCHDOG_RESET: self._on_guest_crash,
+            EventMeaning.VM_STARTED: self._on_start,
+            EventMeaning.VM_RESET: self._on_start,
+            EventMeaning.VM_CONTINUED: self._on_start,
+            EventMeaning.GUEST_RESTARTED: self._on_start,
+            EventMeaning.VM_STOPPED: self._on_stop,
+            EventMeaning.VM_TIMED_OUT: self._on_stop,
+            EventMeaning.VM_PAUSED_CRITICAL: self._on_pause,
+            EventMeaning.VM_OUT_OF_SPACE: self._on_pause,
+            EventMeaning.GUEST_CRASHED: self._on_guest_crash,
+            EventMeaning.WATCHDOG_RESET: self._on_guest_crash,
         }
 
     def _cluster_handlers(self) -> _Handlers:
         return {
-            Sign.UNMONITORED: self._on_unmonitored,
-            Sign.ROLE_STATE: self._on_role_state,
-            Sign.ROLE_MOVED: self._on_move,
-            Sign.RESOURCE_FAILED: self._on_failed_resource,
-            Sign.ROLE_FAILED: self._on_failed_role,
-            Sign.ROLE_GIVEN_UP: self._on_failed_role,
+            EventMeaning.UNMONITORED: self._on_unmonitored,
+            EventMeaning.ROLE_STATE: self._on_role_state,
+            EventMeaning.ROLE_MOVED: self._on_move,
+            EventMeaning.RESOURCE_FAILED: self._on_failed_resource,
+            EventMeaning.ROLE_FAILED: self._on_failed_role,
+            EventMeaning.ROLE_GIVEN_UP: self._on_failed_role,
         }
 
     def _place(self, vm: LoggedVm, node: str) -> None:
@@ -203,11 +215,11 @@ class VmTracer:
             # Event 1205 alone doesn't say that the VM has stopped. It also follows a failed migration.
             is_failed_now = vm.record is not None and vm.record.state is VmState.CRITICAL
             is_left_failed = is_failed_now and vm.last_start_ms < entry.time_ms
-            if not is_left_failed and entry.sign is not Sign.ROLE_GIVEN_UP:
+            if not is_left_failed and entry.sign is not EventMeaning.ROLE_GIVEN_UP:
                 return
             self._begin(vm, self._add_own_failure(vm, entry), entry)
             self._open.by_vm[vm].has_known_beginning = False
-        if entry.sign is Sign.ROLE_GIVEN_UP:
+        if entry.sign is EventMeaning.ROLE_GIVEN_UP:
             self._open.by_vm[vm].recovery = VmRecovery.LEFT_OFF
         self._open.cite(vm, entry)
 
@@ -215,15 +227,15 @@ class VmTracer:
 
     def _on_start(self, entry: LogEntry) -> None:
         vm = self._vms.of_worker(entry)
-        if entry.sign in (Sign.VM_STARTED, Sign.VM_CONTINUED):
+        if entry.sign in (EventMeaning.VM_STARTED, EventMeaning.VM_CONTINUED):
             self.stops.end(vm, entry)
         else:
             self.stops.lose_track(vm)
-        if entry.sign is Sign.VM_RESET and vm not in self._open.by_vm:
+        if entry.sign is EventMeaning.VM_RESET and vm not in self._open.by_vm:
             self.stops.add(vm, entry)
         if vm in self._open.by_vm:
             self._open.recover(vm, entry)
-        elif vm.stop is None and entry.sign is Sign.VM_STARTED:
+        elif vm.stop is None and entry.sign is EventMeaning.VM_STARTED:
             # It may have been on a lost node, or just have been off since before the logs begin.
             for failure in self._nodes.latest_of_each(entry.time_ms):
                 if failure.lasts_until(entry.time_ms - _PREPARATION_MS):
@@ -253,7 +265,7 @@ class VmTracer:
             self._begin(vm, failure, entry)
         interruption = self._open.by_vm[vm]
         self.stops.explain(entry, interruption)
-        lacks_its_pause = entry.sign is Sign.VM_TIMED_OUT and interruption.states[0].state is SpanState.UNKNOWN
+        lacks_its_pause = entry.sign is EventMeaning.VM_TIMED_OUT and interruption.states[0].state is SpanState.UNKNOWN
         self._open.enter(vm, entry, SpanState.DOWN)
         if lacks_its_pause:
             interruption.has_known_beginning = False
@@ -292,7 +304,7 @@ class VmTracer:
         if vm not in self._open.by_vm:
             failure = self._add_own_failure(vm, entry)
             failure.cause = IncidentCause.GUEST_CRASH
-            if entry.sign is Sign.WATCHDOG_RESET:
+            if entry.sign is EventMeaning.WATCHDOG_RESET:
                 failure.cause = IncidentCause.WATCHDOG
             failure.stop_code = guest_stop_code(entry.event)
             self._begin(vm, failure, entry)
@@ -314,7 +326,7 @@ class VmTracer:
         return None
 
     def _failure_behind_stop(self, vm: LoggedVm, entry: LogEntry) -> LoggedFailure | None:
-        if entry.sign is Sign.VM_TIMED_OUT:
+        if entry.sign is EventMeaning.VM_TIMED_OUT:
             return self._failure_behind(entry) or self._add_own_failure(vm, entry)
         if entry.event.number == _TURNED_OFF or is_logged_outside(entry, self._nodes):
             failure = self._failure_behind(entry)

@@ -8,11 +8,11 @@ from collections.abc import Iterable, Sequence
 from hvgui.cluster.records.windows_events import MAX_MESSAGE_CHARACTERS, EventProvider
 from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.windows_errors import error_meaning, error_sentence
-from hvgui.lab.incidents.from_logs.forms import (
+from hvgui.lab.incidents.from_logs.event_schemas import (
     ERROR_TEXT_FIELD,
     POWER_BUTTON_FIELD,
     AnyEvent,
-    Sign,
+    EventMeaning,
     form_of,
     leading_number,
 )
@@ -25,8 +25,8 @@ _RESULT_IN_TEXT = re.compile(r"\b0x([8c][0-9a-f]{7})\b|%%([0-9]{10})\b", re.IGNO
 _FIRST_CODE_OF_RESOURCE = 3
 _COMMENT_OF_STOP_REQUEST = 5
 _GUEST_CRASHES_WITH_CODE = (18590, 18602, 18604)
-_WITH_STOP_CODES = (Sign.GUEST_CRASHED, Sign.UNCLEAN_END, Sign.STOP_ERROR)
-_RANKS_AS_REASON = {Sign.ERROR_TEXT: 3, Sign.UNKNOWN_FORM: 2}
+_WITH_STOP_CODES = (EventMeaning.GUEST_CRASHED, EventMeaning.UNCLEAN_END, EventMeaning.STOP_ERROR)
+_RANKS_AS_REASON = {EventMeaning.ERROR_TEXT: 3, EventMeaning.UNKNOWN_FORM: 2}
 
 
 def event_sentence(event: LoggedEvent) -> str:
@@ -38,20 +38,20 @@ def sentence_of(event: AnyEvent, node: str, names: str) -> str:
     """Return the sentence for an event of a node. `names`: its subject, or a list of them for a group of events."""
     form = form_of(event)
     field_count = _MAX_LISTED_FIELDS
-    if form.sign is Sign.GUEST_CRASHED:
+    if form.sign is EventMeaning.GUEST_CRASHED:
         field_count = form.min_fields  # These come in floods, and only their name is quoted.
     fields = [_shortened(field) for field in event.fields[:field_count]]
-    if form.sign in (Sign.UNCLEAN_END, Sign.STOP_ERROR) and leading_number(fields[0]):
+    if form.sign in (EventMeaning.UNCLEAN_END, EventMeaning.STOP_ERROR) and leading_number(fields[0]):
         return f"{node} started again after stop error 0x{leading_number(fields[0]):X}."
-    if form.sign is Sign.UNCLEAN_END and leading_number(fields[POWER_BUTTON_FIELD]):
+    if form.sign is EventMeaning.UNCLEAN_END and leading_number(fields[POWER_BUTTON_FIELD]):
         return f"{node} had been turned off with its power button."
-    if form.sign is Sign.ROLE_STATE and fields[2].casefold() == "orphaned":
+    if form.sign is EventMeaning.ROLE_STATE and fields[2].casefold() == "orphaned":
         return f"The cluster had no owner for {names}."
-    if form.sign is Sign.ERROR_TEXT:
+    if form.sign is EventMeaning.ERROR_TEXT:
         sentence = form.sentence.format(names=names, text=own_words(event))
-    elif form.sign is Sign.UNKNOWN_FORM and event.message:
+    elif form.sign is EventMeaning.UNKNOWN_FORM and event.message:
         sentence = own_words(event)
-    elif form.sign is Sign.UNKNOWN_FORM:
+    elif form.sign is EventMeaning.UNKNOWN_FORM:
         content = " | ".join(fields) or "no fields"
         sentence = f"{_shortened(event.provider)}, version {event.version}: {content}"
     else:
@@ -61,15 +61,15 @@ def sentence_of(event: AnyEvent, node: str, names: str) -> str:
     return sentence
 
 
-def _addition(event: AnyEvent, sign: Sign, fields: list[str]) -> str:
-    if sign is Sign.STOP_REQUESTED and (comment := fields[_COMMENT_OF_STOP_REQUEST]):
+def _addition(event: AnyEvent, sign: EventMeaning, fields: list[str]) -> str:
+    if sign is EventMeaning.STOP_REQUESTED and (comment := fields[_COMMENT_OF_STOP_REQUEST]):
         return f"Comment: {comment}"
-    if sign in (Sign.QUARANTINED, Sign.KEPT_IN_QUARANTINE) and fields[-1]:
+    if sign in (EventMeaning.QUARANTINED, EventMeaning.KEPT_IN_QUARANTINE) and fields[-1]:
         return f"It was to last until {fields[-1]}."
     if code := guest_stop_code(event):
         return f"Its stop code was 0x{code:X}."
     code = error_code(event)
-    if error_meaning(code) or (code and sign is Sign.RESOURCE_FAILED):
+    if error_meaning(code) or (code and sign is EventMeaning.RESOURCE_FAILED):
         return error_sentence(code)
     return ""
 
@@ -88,7 +88,7 @@ def with_line_breaks(sentence: str, events: Sequence[AnyEvent]) -> str:
 
 
 def _own_text(event: AnyEvent) -> str:
-    if not event.message and form_of(event).sign is Sign.ERROR_TEXT:
+    if not event.message and form_of(event).sign is EventMeaning.ERROR_TEXT:
         return event.fields[ERROR_TEXT_FIELD][:MAX_MESSAGE_CHARACTERS]
     return event.message
 
@@ -128,10 +128,10 @@ def error_code(event: AnyEvent) -> int:
     sign = form_of(event).sign
     if sign in _WITH_STOP_CODES or event.provider == EventProvider.USER32:
         return 0  # Their codes only look like errors.
-    if sign in (Sign.VOLUME_PAUSED, Sign.VOLUME_LOST):
+    if sign in (EventMeaning.VOLUME_PAUSED, EventMeaning.VOLUME_LOST):
         return _status_in(event.fields[2])
     codes: list[int] = []
-    if sign is Sign.RESOURCE_FAILED:
+    if sign is EventMeaning.RESOURCE_FAILED:
         codes += map(_whole_code, event.fields[_FIRST_CODE_OF_RESOURCE:])
     return _best_code([*codes, *map(code_in_text, event.fields)])
 

@@ -19,17 +19,17 @@ from hvgui.cluster.results.incident import (
     WhatHappened,
 )
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.recording.happenings import Change, Happening, JobOutcome, SeenChange
+from hvgui.exchange.recording.events import Change, JobOutcome, RecordedEvent, SeenChange
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_history import state_history
 from hvgui.exchange.recording.step_records import StepRecord
 from hvgui.lab.incidents.from_logs.account import account_of_logs
+from hvgui.lab.incidents.from_readings.drains_and_changes import CHANGE_SENTENCES, read_changes, read_drains
 from hvgui.lab.incidents.from_readings.gaps import read_gaps, silent_members, unlogged, within
 from hvgui.lab.incidents.from_readings.matching import matched
 from hvgui.lab.incidents.from_readings.merging import merged_account, unseen_account
 from hvgui.lab.incidents.from_readings.outages import TOGETHER_NS, read_outages
-from hvgui.lab.incidents.from_readings.own_shutdowns import OwnShutdowns
-from hvgui.lab.incidents.from_readings.routine import CHANGE_SENTENCES, read_changes, read_drains
+from hvgui.lab.incidents.from_readings.sent_shutdowns import SentShutdowns
 from hvgui.lab.incidents.from_readings.vm_stops import read_vm_stops
 from hvgui.lab.incidents.from_readings.watch import ReadingsWatch
 
@@ -43,8 +43,8 @@ def account_of_recording(recording: Recording, *, zero_ms: int, cluster: Cluster
     return account.what_happened(cluster, last_ms, last_ms)
 
 
-def listed_changes(happenings: Iterable[Happening]) -> list[SeenChange]:
-    """Return the happenings that an account lists as changes."""
+def listed_changes(happenings: Iterable[RecordedEvent]) -> list[SeenChange]:
+    """Return the events that an account lists as changes."""
     changes = []
     for happening in happenings:
         if isinstance(happening, SeenChange) and happening.change in CHANGE_SENTENCES:
@@ -103,7 +103,7 @@ class ReadingsAccount:
         incidents += read_changes(watch, self.changes)
         incidents += read_vm_stops(watch, logged.incidents)
         node_ids = {node.name.casefold(): node.id for node in cluster.nodes.values()}
-        own_shutdowns = OwnShutdowns(self.steps, cluster, watch.zero_ms)
+        own_shutdowns = SentShutdowns(self.steps, cluster, watch.zero_ms)
         incidents = [own_shutdowns.named_in(_with_node_ids(incident, node_ids)) for incident in incidents]
         # A time is only blind if neither the readings nor the logs have all of it.
         blind_spots = within(logged.blind_spots, began_ns, watch.first_ns)

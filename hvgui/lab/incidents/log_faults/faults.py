@@ -25,11 +25,11 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.results.incident_text import plain_title
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
-from hvgui.lab.incidents.log_faults import of_operations
+from hvgui.lab.incidents.log_faults import failed_operations
 from hvgui.lab.incidents.log_faults.named_errors import named_errors
-from hvgui.lab.incidents.log_faults.of_nodes import is_harmless_stall, node_faults
-from hvgui.lab.incidents.log_faults.of_vms import vm_errors
+from hvgui.lab.incidents.log_faults.node_errors import is_harmless_stall, node_faults
 from hvgui.lab.incidents.log_faults.search import FAILED_STATES, MAX_LINES, FaultSearch, events_of
+from hvgui.lab.incidents.log_faults.vm_errors import vm_errors
 from hvgui.requests.findings.witness import failed_witness
 
 
@@ -39,11 +39,11 @@ def faults_in(happened: WhatHappened, cluster: Cluster, *, zero_ms: int, now_ns:
     # The order matters: each search leaves out the events that an earlier one has settled.
     faults = [
         *node_faults(search),
-        *of_operations.failed_migrations(search),
-        *of_operations.failed_starts(search),
-        *of_operations.failed_merges(search),
-        *of_operations.failed_checkpoints(search),
-        *of_operations.failed_logons(search),
+        *failed_operations.failed_migrations(search),
+        *failed_operations.failed_starts(search),
+        *failed_operations.failed_merges(search),
+        *failed_operations.failed_checkpoints(search),
+        *failed_operations.failed_logons(search),
         *vm_errors(search),
     ]
     return (*faults, *_faults_of_the_rest(search))

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.results.logged_events import LoggedEvent
-from hvgui.lab.incidents.log_faults.of_operations import is_checkpoint_error
+from hvgui.lab.incidents.log_faults.failed_operations import is_checkpoint_error
 from hvgui.lab.incidents.log_faults.search import FaultSearch
 
 

@@ -1,6 +1,6 @@
 """What the Cluster service logs. Each node writes what it sees, so one that is cut off names all the others.
 
-The numbers are Windows' event IDs. `from_logs/forms.py` says what each of them means.
+The numbers are Windows' event IDs. `from_logs/event_schemas.py` says what each of them means.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """What Hyper-V and the cluster log when a VM changes its state or its node.
 
-The numbers are Windows' event IDs. `from_logs/forms.py` says what each of them means.
+The numbers are Windows' event IDs. `from_logs/event_schemas.py` says what each of them means.
 """
 
 from __future__ import annotations

@@ -22,7 +22,7 @@ from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepGo
 from hvgui.exchange.runbook.plan import RunbookStep, code_of, literals_and_comments
 from hvgui.exchange.runbook.space_guards import keep_share_free
 from hvgui.real_cluster.steps.evidence import GoalInReading
-from hvgui.real_cluster.steps.kinds.importing import KindOfArrival, imported_settings
+from hvgui.real_cluster.steps.kinds.importing import KindOfNewVmStep, imported_settings
 from hvgui.real_cluster.steps.kinds.kind import StepTrial, only_as_runbook
 from hvgui.requests.checks.import_checks import is_by_hand, peak_bytes
 from hvgui.requests.checks.incoming_vm import IncomingVm
@@ -57,7 +57,7 @@ _WAYS_TO_A_FOLDER = ("Invoke-Command -ComputerName '' -ScriptBlock {{ {} }} -Arg
 """A command on a node's folder, and on that of a file share. Their texts are left out, as in `code_of`."""
 
 
-class CopyStep(KindOfArrival[CloneVm]):
+class CopyStep(KindOfNewVmStep[CloneVm]):
     """Copies a VM of the cluster. The copy is off and disconnected, and its node doesn't start it."""
 
     recorded_as = RealStepKind.COPY

@@ -22,7 +22,7 @@ from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.import_script import REMOVE_PLANNED_VM
 
 
-class KindOfArrival(KindOfStep[R]):
+class KindOfNewVmStep(KindOfStep[R]):
     """A step that brings a new VM. It's done when that VM has all the settings that the commands give it."""
 
     usual_way_back = "hvgui doesn't delete VMs. Do that in Failover Cluster Manager or with a runbook."
@@ -70,7 +70,7 @@ class KindOfArrival(KindOfStep[R]):
         return end is ScriptEnd.UNVERIFIED
 
 
-class ImportStep(KindOfArrival[ImportVm]):
+class ImportStep(KindOfNewVmStep[ImportVm]):
     """Imports an export as a copy."""
 
     recorded_as = RealStepKind.IMPORT

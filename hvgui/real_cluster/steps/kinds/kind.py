@@ -12,7 +12,7 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
-from hvgui.cluster.rules.knowledge.figures import is_reserve_unknown
+from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.recording.live_readings import LightReading

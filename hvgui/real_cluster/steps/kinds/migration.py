@@ -13,7 +13,7 @@ from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.recording.step_records import RealStepKind, StepGoal
-from hvgui.real_cluster.following.completing import is_up
+from hvgui.real_cluster.following.last_known_values import is_up
 from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence, reached_if
 from hvgui.real_cluster.steps.kinds.kind import KindOfVmStep, StepTrial, only_as_runbook
 from hvgui.requests.core.problems import Problem

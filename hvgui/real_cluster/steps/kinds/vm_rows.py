@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind
-from hvgui.exchange.runbook import fresh_guards
+from hvgui.exchange.runbook import drift_guards
 from hvgui.real_cluster.steps.kinds import row_limits, row_texts
 from hvgui.real_cluster.steps.kinds.kind import StepQuestion
 from hvgui.real_cluster.steps.kinds.vm_step import StepRow
@@ -109,7 +109,7 @@ ROWS = (
         way_back="hvgui doesn't shrink disks.",
         settings=(FactSubject.DISK_SIZE,),
         limits=row_limits.expand_limits,
-        guards=fresh_guards.has_same_disk,
+        guards=drift_guards.has_same_disk,
         refreshes_role=True,
         change=row_texts.describe_expansion,
         reminder="To use the new space, extend the volume in the guest.",
@@ -144,7 +144,7 @@ ROWS = (
         way_back="You can set the old values again, but its clients may lose their connections meanwhile.",
         settings=(FactSubject.SWITCH, FactSubject.VLAN),
         limits=row_limits.adapter_limits,
-        guards=fresh_guards.has_same_adapter,
+        guards=drift_guards.has_same_adapter,
         refreshes_role=True,
         change=row_texts.describe_adapter,
         leftovers="The adapter may be left disconnected.",
@@ -190,7 +190,7 @@ ROWS = (
         settings=(FactSubject.CHECKPOINT,),
         merges=True,
         limits=row_limits.delete_limits,
-        guards=fresh_guards.has_same_checkpoints,
+        guards=drift_guards.has_same_checkpoints,
         loss=row_texts.loss_by_delete,
         warnings=row_texts.warn_of_backup,
         leftovers="The checkpoint may be gone, although its files weren't merged.",
@@ -203,7 +203,7 @@ ROWS = (
         way_back=_LOST_FOR_GOOD,
         reverts=True,
         limits=row_limits.apply_limits,
-        guards=fresh_guards.has_same_checkpoints,
+        guards=drift_guards.has_same_checkpoints,
         refreshes_role=True,
         loss=row_texts.loss_by_apply,
         warnings=row_texts.warn_of_revert,
@@ -218,7 +218,7 @@ ROWS = (
         settings=(FactSubject.CHECKPOINT_COUNT,),
         reverts=True,
         limits=row_limits.apply_limits,
-        guards=fresh_guards.has_same_checkpoints,
+        guards=drift_guards.has_same_checkpoints,
         refreshes_role=True,
         loss=row_texts.loss_by_apply,
         warnings=row_texts.warn_of_revert,

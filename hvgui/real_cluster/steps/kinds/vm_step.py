@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import one_line
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import FactSubject, RealStepKind, SentStep, StepFact, StepGoal
-from hvgui.exchange.runbook.fresh_guards import has_run_for, is_left_alone_by_others, refresh_command
+from hvgui.exchange.runbook.drift_guards import has_run_for, is_left_alone_by_others, refresh_command
 from hvgui.exchange.runbook.plan import RunbookStep, with_roles_by_id
 from hvgui.exchange.runbook.step_parts import role_ids
 from hvgui.exchange.runbook.vm_guards import old_setting_guards, state_is, vm_into_variable

@@ -14,7 +14,7 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.real_cluster.steps.self_test.own_vms import OwnVms, SelfTestError
 from hvgui.real_cluster.steps.self_test.precautions import inspect_computer, resolved_folder, usual_folder
 from hvgui.real_cluster.steps.self_test.report import StepResult
-from hvgui.real_cluster.steps.self_test.run import SelfTest, SelfTestNews
+from hvgui.real_cluster.steps.self_test.run import SelfTest, SelfTestProgress
 
 _NOT_TRIED = 2
 
@@ -61,8 +61,8 @@ def _is_confirmed(own: OwnVms) -> bool:
         return False
 
 
-def _print_news(news: SelfTestNews | StepResult) -> None:
-    if isinstance(news, SelfTestNews):
+def _print_news(news: SelfTestProgress | StepResult) -> None:
+    if isinstance(news, SelfTestProgress):
         print(f"{news.activity}...", flush=True)
         return
     parts = (f"{news.step.title}: {news.outcome.value}", news.expected, news.did, news.message)

@@ -25,7 +25,7 @@ from hvgui.real_cluster.steps.proposal import StepProposal
 from hvgui.real_cluster.steps.self_test.own_vms import THIS_COMPUTER, OwnVms, SelfTestError
 from hvgui.real_cluster.steps.senders import PowerShellSender, StepSender
 from hvgui.real_cluster.steps.settling import ANSWER_AGE_MS
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.real_cluster.steps.step_process import OnResult, ScriptResult
 from hvgui.requests.core.request import Request
 
@@ -142,7 +142,7 @@ class FollowedHost:
         """Return the gate's proposal. Raises LabError if the gate refuses."""
         return self._result_of(self.gate.prepare(request, {"ExportFolder": self._own.export_folder}), "the forecast")
 
-    def carry_out(self, proposal: StepProposal) -> CarriedStep:
+    def carry_out(self, proposal: StepProposal) -> ExecutedStep:
         """Send a step, and wait until it's settled. Raises LabError if the gate refuses."""
         self._raise_if_stopped()
         sending = self.gate.send(proposal)

@@ -9,8 +9,8 @@ from dataclasses import dataclass, field
 
 from hvgui import __version__
 from hvgui.real_cluster.steps.self_test.comparison import Difference, Values
-from hvgui.real_cluster.steps.self_test.course import COURSE, CourseStep
 from hvgui.real_cluster.steps.self_test.own_vms import Computer
+from hvgui.real_cluster.steps.self_test.planned_steps import COURSE, SelfTestStep
 
 CANCELED = "interrupted"
 """The code with which the user has stopped a test."""
@@ -28,7 +28,7 @@ class StepOutcome(enum.Enum):
 class StepResult:
     """The result of one row. `did` and `message` may have names, so they stay out of the report."""
 
-    step: CourseStep
+    step: SelfTestStep
     outcome: StepOutcome
     expected: str = ""
     did: str = ""

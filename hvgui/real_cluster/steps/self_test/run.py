@@ -11,24 +11,24 @@ from typing import NamedTuple
 
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.self_test.course import COURSE, CourseStep
 from hvgui.real_cluster.steps.self_test.followed_host import FollowedHost
 from hvgui.real_cluster.steps.self_test.own_vms import Computer, OwnVms, SelfTestError
 from hvgui.real_cluster.steps.self_test.past_results import keep_result
+from hvgui.real_cluster.steps.self_test.planned_steps import COURSE, SelfTestStep
 from hvgui.real_cluster.steps.self_test.report import CANCELED, SelfTestReport, StepOutcome, StepResult
-from hvgui.real_cluster.steps.self_test.trial import CourseTrial
+from hvgui.real_cluster.steps.self_test.trial import StepRunner
 
 _log = logging.getLogger(__name__)
 
 
-class SelfTestNews(NamedTuple):
+class SelfTestProgress(NamedTuple):
     """What the test is doing now."""
 
     activity: str
-    step: CourseStep | None = None
+    step: SelfTestStep | None = None
 
 
-OnNews = Callable[[SelfTestNews | StepResult], object]
+OnNews = Callable[[SelfTestProgress | StepResult], object]
 
 
 class SelfTest:
@@ -46,7 +46,7 @@ class SelfTest:
         began = time.monotonic()
         try:
             self._raise_if_canceled()
-            self._on_news(SelfTestNews("Creating the test's VM"))
+            self._on_news(SelfTestProgress("Creating the test's VM"))
             self._own.create()
             with tempfile.TemporaryDirectory(prefix="hvgui-", ignore_cleanup_errors=True) as folder:
                 self._follow_and_try(Path(folder) / "test.hvrec")
@@ -70,15 +70,15 @@ class SelfTest:
             raise SelfTestError(CANCELED, "The test was canceled.")
 
     def _follow_and_try(self, recording: Path) -> None:
-        self._on_news(SelfTestNews("Reading this computer"))
+        self._on_news(SelfTestProgress("Reading this computer"))
         host = FollowedHost(self._own, recording, self._raise_if_canceled)
         try:
             host.connect()
-            trial = CourseTrial(self._own, host)
+            trial = StepRunner(self._own, host)
             for step in COURSE:
                 if not step.is_left_out:
                     self._raise_if_canceled()
-                    self._on_news(SelfTestNews(step.title, step))
+                    self._on_news(SelfTestProgress(step.title, step))
                 self._add_result(host.name, trial.try_step(step))
         finally:
             if not host.close():
@@ -98,7 +98,7 @@ class SelfTest:
     def _remove(self) -> None:
         own = self._own
         try:
-            self._on_news(SelfTestNews("Removing the test's VMs and folder"))
+            self._on_news(SelfTestProgress("Removing the test's VMs and folder"))
         finally:
             try:
                 self._report.left_behind += own.remove()

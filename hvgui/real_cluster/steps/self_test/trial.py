@@ -1,4 +1,4 @@
-"""Tries the steps of the course one by one: rehearses each, carries it out, and asks Hyper-V what has become of it."""
+"""Tries the planned steps one by one: rehearses each, carries it out, and asks Hyper-V what has become of it."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from hvgui.real_cluster.steps.self_test.comparison import (
     values_of_hvgui,
     values_of_hyper_v,
 )
-from hvgui.real_cluster.steps.self_test.course import CourseStep, Trace
 from hvgui.real_cluster.steps.self_test.followed_host import FollowedHost
 from hvgui.real_cluster.steps.self_test.own_vms import OwnVms, SelfTestError, VmFacts, nameless_error_id
+from hvgui.real_cluster.steps.self_test.planned_steps import SelfTestStep, Trace
 from hvgui.real_cluster.steps.self_test.report import StepOutcome, StepResult
 from hvgui.real_cluster.steps.self_test.wording import THE_SAME, describe_differences, describe_values
-from hvgui.real_cluster.steps.step_list import CarriedStep
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.real_cluster.steps.vm_facts import SAME_START_MS
 
 _FAILURES = {
@@ -53,15 +53,18 @@ class _Comparison(NamedTuple):
     differences: list[Difference]
 
 
-class CourseTrial:
-    """Takes the test's VM through the course. Each step begins from what Hyper-V has, however the last one went."""
+class StepRunner:
+    """Takes the test's VM through the planned steps.
+
+    Each step begins from what Hyper-V has, however the last one went.
+    """
 
     def __init__(self, own: OwnVms, host: FollowedHost) -> None:
         self._own = own
         self._host = host
         self._seen = self._look()
 
-    def try_step(self, step: CourseStep) -> StepResult:
+    def try_step(self, step: SelfTestStep) -> StepResult:
         """Return the result of a step. Raises SelfTestError if no further one can be tried."""
         if step.kind is None:
             return self._compare_reading(step)
@@ -83,7 +86,7 @@ class CourseTrial:
         started_ms = self._host.now_ms() - real.uptime_ms
         return _SeenVm(real, started_ms, self._host.read_vm(self._own.vm_id, real.state.lower()))
 
-    def _make_ready(self, step: CourseStep) -> None:
+    def _make_ready(self, step: SelfTestStep) -> None:
         if step.needs_running and self._seen.real.state.lower() != VmState.RUNNING.value:
             try:
                 self._own.start()
@@ -94,7 +97,7 @@ class CourseTrial:
             # The gate refuses a reset that the uptime couldn't show.
             self._host.wait_until(self._seen.started_ms + SAME_START_MS + _MARGIN_MS)
 
-    def _compare_reading(self, step: CourseStep) -> StepResult:
+    def _compare_reading(self, step: SelfTestStep) -> StepResult:
         real, _, shown = self._seen
         hyper_v = values_of_hyper_v(real, self._own)
         hvgui = values_of_hvgui(shown, self._own)
@@ -104,7 +107,7 @@ class CourseTrial:
         expected = {key: hvgui[key] for key in ("state", "processors", "startup_bytes")}
         return _result_of(step, _Comparison(expected, hyper_v, differences))
 
-    def _judge(self, step: CourseStep, proposal: StepProposal, carried: CarriedStep) -> StepResult:
+    def _judge(self, step: SelfTestStep, proposal: StepProposal, carried: ExecutedStep) -> StepResult:
         before = self._seen
         self._seen = self._look()
         rehearsed = proposal.rehearsed_vm or before.shown
@@ -124,7 +127,7 @@ class CourseTrial:
             did = f"{did}. {result.did}" if cause is StepCause.ERROR else result.did
         return replace(result, outcome=StepOutcome.DIFFERENT, did=did)
 
-    def _compare_change(self, step: CourseStep, before: _SeenVm, rehearsed: VirtualMachine) -> _Comparison:
+    def _compare_change(self, step: SelfTestStep, before: _SeenVm, rehearsed: VirtualMachine) -> _Comparison:
         """Compare what the rehearsal or Hyper-V has changed. What was misread before isn't this step's fault."""
         own = self._own
         after = self._seen
@@ -149,7 +152,7 @@ class CourseTrial:
         hyper_v = values_of_hyper_v(copy, own)
         return _Comparison({key: True}, hyper_v, compare(hyper_v, hyper_v, values_of_hvgui(rehearsed, own)))
 
-    def _with_script(self, result: StepResult, proposal: StepProposal, carried: CarriedStep) -> StepResult:
+    def _with_script(self, result: StepResult, proposal: StepProposal, carried: ExecutedStep) -> StepResult:
         """Add how long the step's script has run, and where it has failed."""
         script = self._host.sender.last_result
         if script is None or carried.answer is None:
@@ -171,7 +174,7 @@ def _has_trace(trace: Trace, before: _SeenVm, after: _SeenVm) -> bool:
     return disk_files(before.real).isdisjoint(disk_files(after.real))
 
 
-def _result_of(step: CourseStep, comparison: _Comparison) -> StepResult:
+def _result_of(step: SelfTestStep, comparison: _Comparison) -> StepResult:
     differences = tuple(comparison.differences)
     # A fact that the step should have left alone needs its counterpart too.
     missed = {difference.fact: difference.hvgui for difference in differences if not difference.is_misread}

@@ -7,7 +7,7 @@ from typing import Any
 
 from hvgui.cluster.values.units import format_bytes
 from hvgui.real_cluster.steps.self_test.comparison import Difference, Values
-from hvgui.real_cluster.steps.self_test.course import Trace
+from hvgui.real_cluster.steps.self_test.planned_steps import Trace
 
 THE_SAME = "The same"
 

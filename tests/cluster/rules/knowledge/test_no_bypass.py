@@ -24,7 +24,7 @@ KEEP_THE_RECORD = (
 )
 """The folders that ask for others, or that make the record, merge it and renumber it."""
 EXCEPTIONS = {
-    "gaps": {"real_cluster/steps/outdating.py": "It only notices that the record has changed."},
+    "gaps": {"real_cluster/steps/stale_forecasts.py": "It only notices that the record has changed."},
     "settings": {},
     "origins": {},
     "flags": {

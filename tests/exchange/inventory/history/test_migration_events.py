@@ -7,7 +7,7 @@ from pathlib import Path
 
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.format.powershell_json import PsObject
-from hvgui.exchange.inventory.history.night_logs import NightLogs
+from hvgui.exchange.inventory.history.maintenance_events import MaintenanceEvents
 from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 from tests.harness.inventories.measured_inventories import READ_AT, imported, inventory, migration, vm
 
@@ -17,6 +17,6 @@ def test_both_leave_out_migrations_that_a_wrong_clock_has_logged(tmp_path: Path)
     pairs = (migration(0, READ_AT + timedelta(days=days), seconds) for days, seconds in days_and_seconds)
     content = inventory(vm(0), migrationEvents=[event for pair in pairs for event in pair])
     root = PsObject(content, "inventory.json", Findings())
-    of_nights = NightLogs(root, InventoryNodes(root, [], Findings()), READ_AT).migrations
+    of_nights = MaintenanceEvents(root, InventoryNodes(root, [], Findings()), READ_AT).migrations
     calibrated_on = imported(content, tmp_path).record.past_migrations.migrations
     assert [move.end - move.start for move in of_nights] == [past.seconds for past in calibrated_on] == [20.0]

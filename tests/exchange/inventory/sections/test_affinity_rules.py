@@ -23,7 +23,7 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.lab.importing.read_again import with_lab_settings
+from hvgui.lab.importing.reimport import with_lab_settings
 from tests.harness.clusters.small_cluster import small_record, small_vm
 
 VMS = VmId(0), VmId(1), VmId(2)

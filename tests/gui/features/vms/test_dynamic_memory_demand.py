@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.vms.memory.squeeze import plan_squeeze
+from hvgui.gui.features.vms.memory.balloon_inflation import plan_squeeze
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from tests.harness.clusters.small_cluster import small_vm
 from tests.harness.engine.memory_labs import assigned_mib, dynamic_guest, memory_lab, now_seconds

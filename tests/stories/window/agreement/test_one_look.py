@@ -16,7 +16,7 @@ from hvgui.cluster.records.storage_pool import DriveState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink
-from hvgui.cluster.values.marks import MARK
+from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.gui.cards.lab_picture import PictureMaker
 from hvgui.gui.details.list_counts import counts_text
 from hvgui.gui.details.object_tabs import PAGES
@@ -31,7 +31,7 @@ from hvgui.gui.model.tree_text import cell_icon
 from hvgui.gui.model.votes import count_votes
 from hvgui.gui.shell.application import Application
 from hvgui.gui.space.drive_cards import cards_of
-from hvgui.gui.space.reach import volume_reach
+from hvgui.gui.space.storage_paths import volume_reach
 from hvgui.gui.style import icons
 from hvgui.gui.style.theme import colors
 from hvgui.gui.tables.node_columns import NODE_TABLE

@@ -11,7 +11,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import Guess, TimeRange
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.model.objects import node_ref, vm_ref
-from hvgui.gui.widgets.guess_line import without_wide_range
+from hvgui.gui.widgets.uncertainty_note import without_wide_range
 from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.window.job_commands import open_job_dialog

@@ -24,7 +24,7 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.help.guide import GuideWindow
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.requests.core.request import Request
-from hvgui.requests.storage.corrections import EnterCopyTime
+from hvgui.requests.storage.correct_speed_and_space import EnterCopyTime
 from tests.harness.inventories.read_in_full import vm_in
 from tests.harness.inventories.two_worlds import (
     ENTERED_SPEED,

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from PySide6.QtGui import QDesktopServices
 
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.exchange.building.fitting import with_roomy_volumes
+from hvgui.exchange.building.default_sizes import with_roomy_volumes
 from hvgui.exchange.building.lab_plan import VmGroup
 from hvgui.exchange.building.new_lab import build_lab_cluster
 from hvgui.gui.features.new_lab.create_lab.proposals import FIRST_PLAN, TEST_LAB_PLAN

@@ -22,7 +22,7 @@ from PySide6.QtWidgets import (
 from pytestqt.qtbot import QtBot
 
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.commands.opens import is_assembling
+from hvgui.gui.commands.lazy_dialogs import is_assembling
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application

@@ -11,7 +11,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.live_chart import LiveChart
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.shell.try_strip import TryStrip
+from hvgui.gui.shell.suggestion_bar import SuggestionBar
 from hvgui.gui.widgets.step_list import StepList, StepState
 from hvgui.shipped import shipped_file
 from tests.harness.window.newcomer import Newcomer
@@ -72,5 +72,5 @@ def test_each_job_stays_in_view_and_the_migration_has_three_passes(newcomer: New
     headline, quiet_line = dialog.answer.brief.headline_and_quiet_line
     assert len(headline) <= 30, headline
     assert len(quiet_line) <= 40, quiet_line
-    strip = user.app.window.findChild(TryStrip)
+    strip = user.app.window.findChild(SuggestionBar)
     assert "memory" in strip.tried

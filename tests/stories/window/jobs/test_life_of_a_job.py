@@ -486,7 +486,7 @@ def test_job_on_hardware_opens_after_the_lab_was_reopened(user, qtbot):
 def test_story_has_every_kind_of_job(qtbot, furnished):
     kinds = set()
     app = furnished(sample("hyperconverged"))
-    cure = JobCase("vm.live-migrate-ask#compatibility")  # Its life is told in `test_cures.py`.
+    cure = JobCase("vm.live-migrate-ask#compatibility")  # Its life is told in `test_refusal_remedies.py`.
     for case in (cure, *CASES.values(), *CASES_WITHOUT_LAB_TIME.values()):
         if case.command == "drive.replace":
             continue  # It has the job of Add drives, and its failed drive would keep nodes from being drained.

@@ -13,7 +13,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.details.job_kinds import JOB_KINDS
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.lookup import jobs_in

@@ -13,7 +13,7 @@ from hvgui.cluster.records.balancing import BalancerMode, Tip, TipState, WatchMo
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.balancers import balances_itself, has_own_balancing
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import import_named
+from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.model.labels.balancing import MODES, move_text
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr

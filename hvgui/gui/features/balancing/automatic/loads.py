@@ -12,7 +12,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.load_trace import LoadSeries, LoadTrace
 from hvgui.cluster.results.metrics import RESOURCE_ROW
 from hvgui.cluster.rules.balancers import balances_itself
-from hvgui.cluster.rules.knowledge.figures import CPU_USAGE, MEMORY_IN_USE, rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import CPU_USAGE, MEMORY_IN_USE, rests_on_stand_in
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.style.translate import tr

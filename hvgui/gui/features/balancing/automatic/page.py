@@ -12,7 +12,7 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.load_trace import LoadTrace
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.balancing.automatic.answer import (
     OFF,
@@ -48,7 +48,7 @@ _VMS_PER_MS = 8
 """A large lab is asked less often, because each answer goes through all its VMs."""
 
 
-class AutomaticBalancingPage(PageGround):
+class AutomaticBalancingPage(PageBackground):
     """The page on automatic balancing. It only asks the lab while it's visible."""
 
     def __init__(self, context: CommandContext, parent: QWidget) -> None:

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QCheckBox, QMenu
 
 from hvgui.cluster.results.brief import Brief, extended
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.balancing.balance import export
 from hvgui.gui.features.balancing.balance.answer import balance_answer
 from hvgui.gui.features.balancing.balance.draft import BalanceDraft

@@ -8,7 +8,7 @@ import numpy as np
 
 from hvgui.cluster.records.balancing import Tip, WatchedResource
 from hvgui.cluster.results.metrics import BalancingMetrics
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     CPU_USAGE,
     MEMORY_IN_USE,
 )

@@ -16,7 +16,7 @@ from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import has_assumed_figures
 from hvgui.gui.jobs.figures import whole_time

@@ -15,7 +15,7 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.fault_domains import FaultDomain
-from hvgui.cluster.rules.knowledge.figures import stand_in_note
+from hvgui.cluster.rules.knowledge.assumed_figures import stand_in_note
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.health.what_if.answer import badness_of, case_brief, report_details

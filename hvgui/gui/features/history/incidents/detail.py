@@ -13,7 +13,7 @@ from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.cluster.results.tones import Ink
 from hvgui.exchange.reports.incident_chart import drawn_until_ns, is_growing
 from hvgui.gui.cards.panels import Panel
-from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
+from hvgui.gui.features.history.incidents.entries import EntryTexts, IncidentEntry
 from hvgui.gui.features.history.incidents.evidence import EvidenceList
 from hvgui.gui.features.history.incidents.moments import clock_of_incident, happened_so_far, reading_remark
 from hvgui.gui.features.history.replay_panel import ReplayPanel
@@ -42,7 +42,7 @@ _MARGIN = 11
 _MIN_CHART_HEIGHT = 200
 
 
-def _brief_of(entry: HappenedEntry, texts: EntryTexts) -> Brief:
+def _brief_of(entry: IncidentEntry, texts: EntryTexts) -> Brief:
     """Return the answer. An incident's first sentence already is its title, with the time."""
     if entry.account is None:
         return Brief(texts.title, texts.tone, outcome=texts.sentence)
@@ -86,7 +86,7 @@ class IncidentDetail(Panel):
         self._recovery.changed.connect(self._show_forecast)
         self.redraw()
 
-    def show_entry(self, entry: HappenedEntry, texts: EntryTexts) -> None:
+    def show_entry(self, entry: IncidentEntry, texts: EntryTexts) -> None:
         """Show another entry, or the same one after it has grown."""
         if entry.key != self._key:
             self._area.verticalScrollBar().setValue(0)
@@ -103,7 +103,7 @@ class IncidentDetail(Panel):
         self.replay.show_incident(self.account)
         self._show_go_to()
 
-    def _is_before_lab(self, entry: HappenedEntry) -> bool:
+    def _is_before_lab(self, entry: IncidentEntry) -> bool:
         if self._view.what_happened().logged_until_ns is None:
             return False
         return bool(entry.unplaced) or (entry.account is not None and not entry.account.is_simulated)

@@ -44,7 +44,7 @@ class EntryTexts(NamedTuple):
     icon: str = "help"
 
 
-class HappenedEntry(NamedTuple):
+class IncidentEntry(NamedTuple):
     """An incident with its repeats, or a remark on the whole time."""
 
     key: str
@@ -106,7 +106,7 @@ class HappenedEntry(NamedTuple):
         return EntryTexts(series.title(), line, series.sentence(moment), tone, icon)
 
 
-def entries_of(view: ClusterView) -> list[HappenedEntry]:
+def entries_of(view: ClusterView) -> list[IncidentEntry]:
     """Return at least one entry, the newest first."""
     happened = view.what_happened()
     moment = moments_of(view)
@@ -128,11 +128,11 @@ def entries_of(view: ClusterView) -> list[HappenedEntry]:
     return [*entries, *_remark_on_logs(happened)]
 
 
-def _incident_entry(view: ClusterView, series: IncidentSeries) -> HappenedEntry:
+def _incident_entry(view: ClusterView, series: IncidentSeries) -> IncidentEntry:
     latest = series.latest
     is_new = view.last_look.is_new(latest)
     age = age_at_reading(view, latest)
-    return HappenedEntry(series.key, series, (), latest.blind_spots, is_new, age, is_in_lab_time(view, latest))
+    return IncidentEntry(series.key, series, (), latest.blind_spots, is_new, age, is_in_lab_time(view, latest))
 
 
 def news_line(view: ClusterView) -> str:
@@ -168,26 +168,26 @@ def _is_still_broken(happened: WhatHappened) -> bool:
     return False
 
 
-def _quiet_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry:
+def _quiet_entry(happened: WhatHappened, moment: MomentText) -> IncidentEntry:
     tone = quiet_rating(happened)
     line = tr("Since {time}", time=moment(happened.began_ns))
     title = tr("No failure found")
     if happened.is_unread:
         title = tr("Failures are unknown")
     texts = EntryTexts(title, line, quiet_sentence(happened, moment), tone, TONE_ICONS[tone])
-    return HappenedEntry(QUIET, texts)
+    return IncidentEntry(QUIET, texts)
 
 
-def _remark_on_logs(happened: WhatHappened) -> Iterator[HappenedEntry]:
+def _remark_on_logs(happened: WhatHappened) -> Iterator[IncidentEntry]:
     # A time that wasn't followed is an entry of its own.
     unread = tuple(spot for spot in happened.blind_spots if spot.kind is not BlindSpotKind.NOT_FOLLOWED)
     if unread and (happened.incidents or happened.unplaced):
         sentence = tr("Windows' logs don't cover the whole time, so more may have happened than is listed.")
         texts = EntryTexts(tr("Logs are incomplete"), tr("More may have happened"), sentence)
-        yield HappenedEntry("incomplete logs", texts, blind_spots=unread)
+        yield IncidentEntry("incomplete logs", texts, blind_spots=unread)
 
 
-def _unplaced_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry:
+def _unplaced_entry(happened: WhatHappened, moment: MomentText) -> IncidentEntry:
     count = sum(len(line.events) for line in happened.unplaced)
     last = moment(max(line.last_ns for line in happened.unplaced))
     texts = EntryTexts(
@@ -200,4 +200,4 @@ def _unplaced_entry(happened: WhatHappened, moment: MomentText) -> HappenedEntry
         tone=Rating.WARNING,
         icon=TONE_ICONS[Rating.WARNING],
     )
-    return HappenedEntry(UNPLACED, texts, happened.unplaced)
+    return IncidentEntry(UNPLACED, texts, happened.unplaced)

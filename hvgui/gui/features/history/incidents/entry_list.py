@@ -13,7 +13,7 @@ from hvgui.cluster.results.incident_text import MomentText
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.painted_chart import write
 from hvgui.gui.cards.panels import ICON_PIXELS, RADIUS
-from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
+from hvgui.gui.features.history.incidents.entries import EntryTexts, IncidentEntry
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -30,16 +30,16 @@ _MEASURED_ENTRIES = 12
 """The newest entries decide on the height of all, so that the texts of the others needn't be built."""
 
 
-class HappenedModel(QAbstractListModel):
+class IncidentListModel(QAbstractListModel):
     """The entries, with the texts of those that have been shown."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self.entries: Sequence[HappenedEntry] = ()
+        self.entries: Sequence[IncidentEntry] = ()
         self._moment: MomentText = str
         self._texts: dict[int, EntryTexts] = {}
 
-    def show_entries(self, entries: Sequence[HappenedEntry], moment: MomentText) -> None:
+    def show_entries(self, entries: Sequence[IncidentEntry], moment: MomentText) -> None:
         """Replace the entries."""
         has_other_keys = [entry.key for entry in entries] != [entry.key for entry in self.entries]
         if has_other_keys:
@@ -74,7 +74,7 @@ class HappenedModel(QAbstractListModel):
         return None
 
 
-class HappenedList(QListView):
+class IncidentList(QListView):
     """The list of incidents, in which one entry is always selected. New ones are bold."""
 
     entry_chosen = Signal()
@@ -88,7 +88,7 @@ class HappenedList(QListView):
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setVerticalScrollMode(QListView.ScrollMode.ScrollPerPixel)
         self.has_third_line = False
-        self.rows = HappenedModel(self)
+        self.rows = IncidentListModel(self)
         self.setModel(self.rows)
         self.setItemDelegate(_HappenedDelegate(self))
         self.selectionModel().currentChanged.connect(self.entry_chosen)
@@ -96,7 +96,7 @@ class HappenedList(QListView):
         self.rows.dataChanged.connect(self._fit_height)
 
     @property
-    def entry(self) -> HappenedEntry | None:
+    def entry(self) -> IncidentEntry | None:
         """The selected entry."""
         if not self.currentIndex().isValid():
             return None
@@ -137,7 +137,7 @@ class HappenedList(QListView):
 
 
 class _HappenedDelegate(QStyledItemDelegate):
-    def __init__(self, view: HappenedList) -> None:
+    def __init__(self, view: IncidentList) -> None:
         super().__init__(view)
         self._view = view
         self._rows = view.rows

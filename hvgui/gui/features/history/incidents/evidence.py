@@ -8,7 +8,7 @@ from hvgui.cluster.results.evidence_text import blind_spot_sentences, evidence_l
 from hvgui.cluster.results.incident import IncidentEvidence, IncidentKind
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.gui.cards.panels import TOP
-from hvgui.gui.features.history.incidents.entries import HappenedEntry
+from hvgui.gui.features.history.incidents.entries import IncidentEntry
 from hvgui.gui.features.history.incidents.moments import clock_of, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import tr
@@ -30,7 +30,7 @@ def selectable_label(parent: QWidget, name: str, tone: Tone | None = None) -> Wr
     return label
 
 
-def _heading_of(entry: HappenedEntry) -> str:
+def _heading_of(entry: IncidentEntry) -> str:
     if entry.account is None:
         return tr("Details")
     if entry.account.kind is IncidentKind.CHANGES:
@@ -65,7 +65,7 @@ class EvidenceList(QWidget):
     def __init__(self, view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self._view = view
-        self._entry: HappenedEntry | None = None
+        self._entry: IncidentEntry | None = None
         self._limit = _LINES_AT_ONCE
         self._lines: list[_EvidenceLine] = []
         self._heading = Label("", self, role="section", name="evidence heading")
@@ -75,7 +75,7 @@ class EvidenceList(QWidget):
         top = hbox(self._heading, spring(), self._more)
         self.setLayout(vbox(top, self._column, self._unread, margins=(2, 0, 2, 0), spacing=4))
 
-    def show_entry(self, entry: HappenedEntry) -> None:
+    def show_entry(self, entry: IncidentEntry) -> None:
         """Show the evidence of an entry, or nothing if it has none."""
         if self._entry is None or entry.key != self._entry.key:
             has_vms = entry.account is not None and bool(entry.account.vms)

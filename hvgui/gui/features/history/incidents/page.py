@@ -9,10 +9,10 @@ from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.values.calendar import DAY_NS
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.features.history.incidents.detail import IncidentDetail
-from hvgui.gui.features.history.incidents.entries import QUIET, UNPLACED, HappenedEntry, entries_of
-from hvgui.gui.features.history.incidents.entry_list import HappenedList
+from hvgui.gui.features.history.incidents.entries import QUIET, UNPLACED, IncidentEntry, entries_of
+from hvgui.gui.features.history.incidents.entry_list import IncidentList
 from hvgui.gui.features.history.incidents.moments import moments_of
 from hvgui.gui.model.cluster_view import REFRESH_MS, ClusterView
 from hvgui.gui.model.scheduling import DeferredCall
@@ -29,7 +29,7 @@ _LIST_SHARE = 0.29
 _MAX_LIST_WIDTH = 400
 
 
-class WhatHappenedPage(PageGround):
+class WhatHappenedPage(PageBackground):
     """The list of incidents and the selected one. It only updates while it's visible."""
 
     def __init__(self, context: CommandContext, view: ClusterView, parent: QWidget) -> None:
@@ -43,7 +43,7 @@ class WhatHappenedPage(PageGround):
         self._seen_until_ns = 0
         self._texts_day = 0
         self._list_panel = Panel(self)
-        self.list = HappenedList(self._list_panel)
+        self.list = IncidentList(self._list_panel)
         self._list_panel.setLayout(vbox(self.list, margins=1))
         self.detail = IncidentDetail(context, view, self)
         self.setLayout(hbox(self._list_panel, (self.detail, 1), margins=(16, 0, 16, 12), spacing=10))
@@ -90,7 +90,7 @@ class WhatHappenedPage(PageGround):
         self._show_selected()
         self._note_seen()
 
-    def _key_to_show(self, entries: list[HappenedEntry]) -> str:
+    def _key_to_show(self, entries: list[IncidentEntry]) -> str:
         """Return the entry to select: the most important news at first. Later news doesn't replace an older entry."""
         news = [entry for entry in entries if entry.is_new]
         if self._visit == self._view.last_look.visits:
@@ -106,7 +106,7 @@ class WhatHappenedPage(PageGround):
             return self._key
         return max(news, key=lambda entry: entry.is_new_outage).key
 
-    def _entries_above(self) -> Sequence[HappenedEntry]:
+    def _entries_above(self) -> Sequence[IncidentEntry]:
         return self.list.rows.entries[: self.list.currentIndex().row()]
 
     def _on_entry_chosen(self) -> None:

@@ -9,7 +9,7 @@ from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.features.history.incidents.evidence import selectable_label
 from hvgui.gui.features.history.incidents.moments import reading_remark
 from hvgui.gui.features.history.incidents.windows_event_model import (
@@ -40,7 +40,7 @@ _LEVELS = {
 }
 
 
-class WindowsEventList(PageGround):
+class WindowsEventList(PageBackground):
     """Filters above the table, and the selected event in full below it. Does nothing while it's hidden."""
 
     opened = Signal(object)

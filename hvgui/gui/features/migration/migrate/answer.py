@@ -18,12 +18,12 @@ from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.blackout import harm_of_moves
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.clients import counts_clients
-from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.features.migration.migrate import sentences
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison, compare, judged_on, whole_seconds
@@ -36,11 +36,11 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.rated_answer import remaining_risks
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.followed_job_texts import silence_text
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.measured import silence_text
 from hvgui.gui.model.migration import PlannedMigration
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.step_list import ListedStep

@@ -15,7 +15,7 @@ from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE
 from hvgui.cluster.rules.measurements.calibration import accuracy_line
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.migration.migrate.answer import details_of, draft_answer
 from hvgui.gui.features.migration.migrate.draft import MigrateDraft
 from hvgui.gui.features.migration.migrate.experiment.view import ExperimentView

@@ -18,12 +18,12 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.features.migration.migrate.target_notes import note_for_several, notes_of, steady_order

@@ -11,19 +11,19 @@ import numpy as np
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.time_range import TimeRange, format_time_range
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.measurements.time_ranges import time_range_of
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.migrate import curves
 from hvgui.gui.features.migration.migrate.charts import ABOUT_MEMORY_LEFT, MigrationCharts, with_rough_blackout
 from hvgui.gui.features.migration.migrate.course import CourseBuilder, MigrationCourse
 from hvgui.gui.features.migration.migrate.figures import whole_seconds
-from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
+from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
 from hvgui.gui.features.migration.migrate.route import route_of
 from hvgui.gui.features.migration.migrate.speed import shrinking_text
 from hvgui.gui.graphs.axes import steady_span

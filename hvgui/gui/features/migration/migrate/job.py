@@ -14,7 +14,7 @@ from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.migrate.draft import MigrateDraft
 from hvgui.gui.features.migration.migrate.figures import judged_on
-from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
+from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
 from hvgui.gui.features.migration.migrate.range_forecasts import RangeForecasts
 from hvgui.gui.features.migration.migrate.remedy_search import RemedySearch
 from hvgui.gui.graphs.migration_scene import MigrationScene, metrics_of

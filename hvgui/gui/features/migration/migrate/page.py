@@ -17,8 +17,8 @@ from hvgui.gui.features.migration.migrate.client_view import ClientView
 from hvgui.gui.features.migration.migrate.draft import MigrationPlanner
 from hvgui.gui.features.migration.migrate.form import MigrateForm
 from hvgui.gui.features.migration.migrate.job import MigrateJob
-from hvgui.gui.features.migration.migrate.measured import MeasuredMigration
-from hvgui.gui.features.migration.migrate.several import moves_of, vm_worth_showing
+from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
+from hvgui.gui.features.migration.migrate.several_vms import moves_of, vm_worth_showing
 from hvgui.gui.features.migration.migrate.speed import network_names
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.graphs.migration_scene import MigrationScene

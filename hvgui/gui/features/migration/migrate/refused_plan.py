@@ -6,7 +6,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest, first_refused
 from hvgui.gui.model.migration import Migration, MigrationChoices, PlannedMigration, request_for
-from hvgui.lab.health.findings.bound_vms import migration_fixes
+from hvgui.lab.health.findings.unmovable_vms import migration_fixes
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import blockers
 

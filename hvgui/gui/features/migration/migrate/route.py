@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
 from hvgui.cluster.values.units import format_bytes

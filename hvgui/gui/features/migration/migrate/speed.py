@@ -7,10 +7,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import MigrationResult
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.metrics import MigrationProgress, SpeedLimit
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.features.migration.migrate.job import MigrateJob

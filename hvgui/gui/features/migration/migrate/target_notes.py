@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import counted, tr

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
 from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.refusals.feature_rows import compare_features

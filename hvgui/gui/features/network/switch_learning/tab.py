@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.rules.network.switches import switch_table
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.network.switch_learning.answer import switch_answer
 from hvgui.gui.features.network.switch_learning.picture import SwitchPicture
@@ -30,7 +30,7 @@ _PANEL_EDGE = 4
 _PORT_COLUMN = 2
 
 
-class SwitchTab(PageGround):
+class SwitchTab(PageBackground):
     """Follows the VM that is migrating, or has moved last."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:

@@ -13,7 +13,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_bytes
-from hvgui.exchange.building.fitting import proposed_memory_bytes, with_roomy_volumes
+from hvgui.exchange.building.default_sizes import proposed_memory_bytes, with_roomy_volumes
 from hvgui.exchange.building.lab_plan import (
     new_lab_command,
 )

@@ -22,7 +22,7 @@ from hvgui.gui.features.new_lab.create_lab.proposals import (
     FIRST_PLAN,
     vms_of_mix,
 )
-from hvgui.gui.features.new_lab.create_lab.section import Fold, PlanSection
+from hvgui.gui.features.new_lab.create_lab.section import PlanSection, SectionToggle
 from hvgui.gui.features.new_lab.create_lab.servers import DomainSection, ServersSection
 from hvgui.gui.features.new_lab.create_lab.storage import StorageSection
 from hvgui.gui.features.new_lab.create_lab.vm_types import VmTypesSection
@@ -66,9 +66,9 @@ class LabForm(QWidget):
         folded = (self.servers, self.networks, self.storage, self.domain, self.vm_types)
         self.sections: tuple[PlanSection, ...] = (self.basics, *folded)
         self.basics.setParent(self)  # Before the folds, for the order of the Tab key.
-        self.folds: list[Fold] = []
+        self.folds: list[SectionToggle] = []
         for section in folded:
-            self.folds.append(Fold(section, self))
+            self.folds.append(SectionToggle(section, self))
             yield
         self.setLayout(vbox(self.basics, Spacer(12), *self.folds, spring(), margins=0, spacing=4))
         self._show_plan(FIRST_PLAN)

@@ -58,7 +58,7 @@ class PlanSection(FormPage):
         return self.setting_fields()
 
 
-class Fold(QWidget):
+class SectionToggle(QWidget):
     """A link that shows and hides a section."""
 
     opened = Signal(object)

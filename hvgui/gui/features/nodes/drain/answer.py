@@ -25,9 +25,9 @@ from hvgui.cluster.results.brief import (
 )
 from hvgui.cluster.results.harm_answer import reasons_of_job, remark_on_job, short_text
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.rules.knowledge.figures import vms_with_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import vms_with_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
@@ -36,9 +36,9 @@ from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.followed_job_texts import compared_with_forecast, silence_text
 from hvgui.gui.model.labels.figures import is_move_assumed
 from hvgui.gui.model.labels.remarks import remarks_of
-from hvgui.gui.model.measured import compared_with_forecast, silence_text
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.sentences import time_left_figures, with_moves
 from hvgui.gui.style.translate import tr

@@ -9,7 +9,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.job_picture import NodeMark
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.nodes.drain.answer import draft_answer
 from hvgui.gui.features.nodes.drain.form import DrainForm, names_of_nodes, title_of
 from hvgui.gui.features.nodes.drain.job import DrainDraft, DrainJob, FailbackJob, Goal

@@ -2,5 +2,5 @@
 
 Begin with `dialog`. Its left side is `page` with `form`, and `planner` has their choices simulated. Its right side is
 `sheet` (the forecast), `progress` (the rehearsal, see `job`) or `transcript` (a real night).
-A "way out" is a button beside a finding that changes the plan so that the finding goes away.
+An "alternative" is a button beside a finding that changes the plan so that the finding goes away.
 """

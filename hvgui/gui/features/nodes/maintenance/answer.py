@@ -16,14 +16,14 @@ from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import led_by_harm, redundancy_note
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast, NightFinding, Stage, VmNight
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.rules.knowledge.figures import MIGRATION_TIMES, rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import MIGRATION_TIMES, rests_on_stand_in
 from hvgui.cluster.rules.storage.pool_health import repair_progress
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
+from hvgui.gui.features.nodes.maintenance.node_progress import turns_detail
 from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
-from hvgui.gui.features.nodes.maintenance.turns import turns_detail
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView

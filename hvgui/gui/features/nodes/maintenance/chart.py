@@ -18,7 +18,7 @@ from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, NightChart, night_chart_in_steps
 from hvgui.gui.graphs.graph import GraphTable
 from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
-from hvgui.gui.graphs.spot_chart import SpotChart, SpotIndex
+from hvgui.gui.graphs.report_chart import ReportChart, SpotIndex
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.translate import tr
 
@@ -30,7 +30,7 @@ _STALE_OPACITY = 0.4
 _TOOLTIP_COLUMNS = 80
 
 
-class MaintenanceChart(SpotChart):
+class MaintenanceChart(ReportChart):
     """Shows the steps of each node over time. Its height follows from the rows, and its signals name a node."""
 
     laid_out = Signal()

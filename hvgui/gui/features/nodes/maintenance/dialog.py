@@ -12,10 +12,10 @@ from PySide6.QtWidgets import QStackedWidget
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Operation, TaskState
 from hvgui.cluster.results.brief import Brief, Remark
-from hvgui.cluster.results.maintenance_plan import WayOut
+from hvgui.cluster.results.maintenance_plan import Alternative
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     stand_in_note,
 )
 from hvgui.cluster.rules.measurements.calibration import accuracy_line
@@ -23,7 +23,7 @@ from hvgui.cluster.rules.measurements.patch_times import MIN_RESTART_SECONDS
 from hvgui.cluster.values.ids import NodeId, TaskId
 from hvgui.exchange.runbook.transcript import RealNight
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.nodes.maintenance.answer import plan_answer
 from hvgui.gui.features.nodes.maintenance.canceling import ask_cancel
 from hvgui.gui.features.nodes.maintenance.files import PlanFiles
@@ -183,7 +183,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         self.page.show_phase()
         self.redraw()
 
-    def apply_way_out(self, way: WayOut | LabFix) -> None:
+    def apply_way_out(self, way: Alternative | LabFix) -> None:
         """Plan with other choices, or fix the lab."""
         self.page.apply_way_out(way)
         self.redraw()
@@ -311,7 +311,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
             choices = replace(choices, install_seconds=night.install_seconds)
         if night.restart_seconds is not None:
             choices = replace(choices, restart_seconds=max(MIN_RESTART_SECONDS, night.restart_seconds))
-        self.apply_way_out(WayOut(tr("Use measured times"), choices))
+        self.apply_way_out(Alternative(tr("Use measured times"), choices))
 
     # Closing
 

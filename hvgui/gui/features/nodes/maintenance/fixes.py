@@ -1,4 +1,4 @@
-"""Offers the fixes of Health as ways out in a maintenance plan: freeing a VM is better than leaving out its node."""
+"""Offers the fixes of Health as alternatives in a plan: freeing a VM is better than leaving out its node."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.maintenance_plan import (
+    Alternative,
     MaintenanceChoices,
     MaintenanceForecast,
     NightFinding,
-    WayOut,
 )
 from hvgui.exchange.runbook.steps import NO_STEPS
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal, why_refused
@@ -31,7 +31,7 @@ _NIGHTS = frozenset(kind.__struct_config__.tag for kind in (PatchNodes, UpgradeN
 
 @dataclass(frozen=True)
 class LabFix:
-    """A way out that changes the lab instead of the plan."""
+    """An alternative that changes the lab instead of the plan."""
 
     fix: HealthFix
 
@@ -132,8 +132,8 @@ class FixesInPlan(QObject):
 
 def ways_with_fixes(
     finding: NightFinding, choices: MaintenanceChoices, health: Sequence[HealthFinding]
-) -> tuple[LabFix | WayOut, ...]:
-    """Return the fixes for the VMs of a finding before its own ways out."""
+) -> tuple[LabFix | Alternative, ...]:
+    """Return the fixes for the VMs of a finding before its own alternatives."""
     causes, ways = fixes_and_ways(finding, choices, health)
     alike: dict[tuple[str, str], list[HealthFix]] = {}
     for cause in causes:

@@ -26,7 +26,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.nodes.maintenance.other_choices import OtherChoiceList
 from hvgui.gui.features.nodes.maintenance.protection import Protection, ProtectionList
-from hvgui.gui.features.nodes.maintenance.remembered import no_upgrade
+from hvgui.gui.features.nodes.maintenance.saved_choices import no_upgrade
 from hvgui.gui.features.nodes.maintenance.time_fields import WindowFields, make_narrow, minutes_field
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Spacer, WrappedLabel, discard, hbox, heading_for, link_button, spring, vbox
@@ -34,8 +34,8 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number
 from hvgui.gui.widgets.forms.form_page import add_row, rows_layout
 from hvgui.gui.widgets.forms.lists import OwnerList
-from hvgui.lab.maintenance.basis import usual_times
 from hvgui.lab.maintenance.choices import filled_in, tags_of, usual_order
+from hvgui.lab.maintenance.data_sources import usual_times
 
 _DEFAULTS = MaintenanceChoices()
 _NODE_LIST_HEIGHT = 96

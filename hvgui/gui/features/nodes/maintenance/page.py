@@ -8,14 +8,14 @@ from contextlib import suppress
 from msgspec.structs import asdict, replace
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, WayOut
+from hvgui.cluster.results.maintenance_plan import Alternative, MaintenanceChoices
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.nodes.maintenance.fixes import FixesInPlan, LabFix
 from hvgui.gui.features.nodes.maintenance.form import MaintenanceForm
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceDraft, MaintenanceJob
+from hvgui.gui.features.nodes.maintenance.node_progress import listed_turns, planned_turns
 from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
-from hvgui.gui.features.nodes.maintenance.remembered import remember_choices, remembered_choices
-from hvgui.gui.features.nodes.maintenance.turns import listed_turns, planned_turns
+from hvgui.gui.features.nodes.maintenance.saved_choices import remember_choices, remembered_choices
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
@@ -38,7 +38,7 @@ class MaintenancePage(Page):
         self._selected: tuple[NodeId, ...] = ()
         """The nodes that were selected in the window."""
         self._ways_taken: list[tuple[str, dict[str, object]]] = []
-        """The label of each way out that was taken, and the values that it replaced."""
+        """The label of each alternative that was taken, and the values that it replaced."""
         self.planner = NightPlanner(job.bridge, self)
         self.fixes = FixesInPlan(job.bridge, self)
         self.form = MaintenanceForm(job.cluster, lambda: job.bridge.time_ns)
@@ -92,7 +92,7 @@ class MaintenancePage(Page):
         before = self.planner.choices
         self.plan(at_once=False)
         if before is not None and self.planner.choices is not None:
-            # A way out can't be taken back after the user has changed one of its values.
+            # An alternative can't be taken back after the user has changed one of its values.
             edited = _replaced_values(before, self.planner.choices).keys()
             self._ways_taken = [(label, values) for label, values in self._ways_taken if edited.isdisjoint(values)]
 
@@ -123,7 +123,7 @@ class MaintenancePage(Page):
             why_only_in_lab=tr("For the real cluster, save the plan as a runbook."),
         )
 
-    # Ways out
+    # Alternatives
 
     @property
     def last_way_out(self) -> str:
@@ -133,7 +133,7 @@ class MaintenancePage(Page):
         label, _ = self._ways_taken[-1]
         return label
 
-    def apply_way_out(self, way: WayOut | LabFix) -> None:
+    def apply_way_out(self, way: Alternative | LabFix) -> None:
         """Plan with other choices, or fix the lab. Both can be taken back."""
         if isinstance(way, LabFix):
             self.fixes.make(way.fix)
@@ -145,7 +145,7 @@ class MaintenancePage(Page):
         self.plan()
 
     def revert_way_out(self) -> None:
-        """Revert the last way out."""
+        """Revert the last alternative."""
         if not self._ways_taken:
             self.fixes.undo()
         elif self.planner.choices is not None:

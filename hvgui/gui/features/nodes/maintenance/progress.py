@@ -11,7 +11,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.job_picture import JobPicture, Outlook
 from hvgui.gui.features.nodes.maintenance.chart import MaintenanceChart
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
-from hvgui.gui.features.nodes.maintenance.turns import turns_of
+from hvgui.gui.features.nodes.maintenance.node_progress import turns_of
 from hvgui.gui.graphs.axes import Quantity, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart

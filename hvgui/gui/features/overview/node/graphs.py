@@ -9,7 +9,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.rules.knowledge.figures import CPU_USAGE, MEMORY_IN_USE
+from hvgui.cluster.rules.knowledge.assumed_figures import CPU_USAGE, MEMORY_IN_USE
 from hvgui.gui.cards.graph_card import GraphCard
 from hvgui.gui.cards.layout import GAP
 from hvgui.gui.graphs.axes import Quantity

@@ -11,8 +11,8 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.cards.processor_picture import ProcessorPicture, shown_processors
 from hvgui.gui.features.overview.node.storage import StorageBars

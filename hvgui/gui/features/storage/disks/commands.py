@@ -7,7 +7,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.vms.vm_wording import no_disks_text, vm_state_words
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens, the_vm
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vm
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr

@@ -7,7 +7,7 @@ from functools import partial
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QWidget
 
-from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
@@ -20,7 +20,7 @@ from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox
 _BUTTONS = ("vm.add-disk", "vm.expand-disk", "disk.remove", "vm.disk-management")
 
 
-class DisksTab(PageGround):
+class DisksTab(PageBackground):
     """The Disks tab. Its buttons act on the VM that is shown, also while one of its disks is selected."""
 
     def __init__(self, table: TableView, parent: QWidget) -> None:

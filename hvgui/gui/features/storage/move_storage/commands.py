@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import VM, VM_MENU, Command
-from hvgui.gui.commands.opens import OpenMode, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vms
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.storage_migration import MoveStorage

@@ -6,7 +6,7 @@ from hvgui.cluster.rules.storage.file_users import indexing_files
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.move_storage.commands import objections_to_moving
 from hvgui.gui.features.storage.move_storage.form import MoveStorageForm
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob

@@ -9,10 +9,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     made_up_bytes,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.new_files import new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
@@ -26,8 +26,8 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.requests.checks.volume_choice import local_destination, volume_option, volume_options
-from hvgui.requests.migration.moving_off import stored_bytes_by_place
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.migration.volume_evacuation import stored_bytes_by_place
 
 _VMS_PER_STEP = 100
 

@@ -12,13 +12,13 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import memory_file_bytes
 from hvgui.cluster.results.brief import Brief, Figure, Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     has_assumed_file,
     vms_with_stand_in,
 )
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of, rating_of_share, vm_space
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.jobs.draft import Draft
@@ -26,8 +26,8 @@ from hvgui.gui.jobs.figures import copy_figures, space_figures, time_figures
 from hvgui.gui.jobs.load_views import copy_views
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.storage_contention import slowed_text
 from hvgui.gui.jobs.views import GraphView
-from hvgui.gui.jobs.waiting import slowed_text
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr

@@ -9,12 +9,12 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     made_up_bytes,
 )
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId, VolumeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.form import JobForm
@@ -26,7 +26,8 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.requests.checks.volume_choice import volume_options
-from hvgui.requests.migration.moving_off import (
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.migration.volume_evacuation import (
     propose_relief,
     sizes_on,
     spare_bytes,
@@ -35,7 +36,6 @@ from hvgui.requests.migration.moving_off import (
     stored_bytes,
     why_files_stay,
 )
-from hvgui.requests.migration.storage_migration import MoveStorage
 
 MAX_PROPOSED = 50
 """More migrations take too long to check and to forecast together."""

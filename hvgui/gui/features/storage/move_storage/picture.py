@@ -11,12 +11,12 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
     rests_on_stand_in,
     vms_with_stand_in,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, is_space_unread, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_percent

@@ -13,8 +13,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.storage_pool import Resiliency
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.storage.pool_capacity import capacity, has_room_for_repair, usable_bytes, usual_resiliency
 from hvgui.cluster.rules.storage.pool_health import (
     present_outage,

@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import NODE, NODE_MENU, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
 from hvgui.gui.commands.request_commands import always_refused, first_refusal
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr

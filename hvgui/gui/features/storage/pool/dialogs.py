@@ -6,7 +6,7 @@ from functools import cache
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import USUAL_MIRROR_SHARE, Resiliency, lun_name_of
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.storage.pool_capacity import (
     efficiency,
     footprint_bytes,

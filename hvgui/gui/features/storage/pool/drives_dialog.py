@@ -8,7 +8,7 @@ from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.pool.drives_job import DrivesJob
 from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.phase import JobPhase

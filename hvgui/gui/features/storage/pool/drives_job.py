@@ -10,8 +10,8 @@ from hvgui.cluster.records.storage_pool import REBALANCE_AFTER_SECONDS, Drive
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
 from hvgui.cluster.rules.storage.pool_capacity import usable_bytes, usual_resiliency, with_new_drives
 from hvgui.cluster.rules.storage.pool_health import RepairProgress, copy_progress, repair_progress, why_unhealthy
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, thin_volume_places

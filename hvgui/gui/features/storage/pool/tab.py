@@ -7,14 +7,14 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.figures import with_pool_mark
+from hvgui.cluster.rules.knowledge.assumed_figures import with_pool_mark
 from hvgui.cluster.rules.knowledge.last_known import is_pool_state_old
 from hvgui.cluster.rules.storage.pool_health import (
     losses_of,
     pool_quorum,
     present_outage,
 )
-from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.features.storage.pool.capacity_bar import PoolCapacityBar, capacity_parts, room_text
 from hvgui.gui.features.storage.pool.outlook_table import OutlookTable, outlook_rows
 from hvgui.gui.model.cluster_view import ClusterView
@@ -52,7 +52,7 @@ class PoolTab(QScrollArea):
         heading = hbox(Label(tr("What else may fail right now?"), role="section"), spring(), self._votes)
         room = _card()
         failures = _card()
-        content = PageGround()
+        content = PageBackground()
         self._legend.setAlignment(Qt.AlignmentFlag.AlignRight)
         title = hbox(Label(tr("Capacity"), role="section"), (self._legend, 1))
         margins = (12, 8, 12, 8)

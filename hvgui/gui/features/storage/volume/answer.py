@@ -10,12 +10,12 @@ from hvgui.cluster.records.storage import Lun, LunUse, Volume
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.measurements.past_use import past_use_of
+from hvgui.cluster.rules.measurements.usage_history import past_use_of
 from hvgui.cluster.rules.storage.volume_space import PlaceSize, rating_of_share
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.units import format_bytes, format_percent
-from hvgui.gui.space.reach import StorageReach
 from hvgui.gui.space.space_parts import SpacePicture
+from hvgui.gui.space.storage_paths import StorageReach
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
 

@@ -11,7 +11,7 @@ from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.marks import marked, with_short_marks
+from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.units import format_rate, format_seconds
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot

@@ -14,10 +14,10 @@ from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.measurements.past_use import past_use_of
+from hvgui.cluster.rules.measurements.usage_history import past_use_of
 from hvgui.cluster.rules.storage.storage_access import volume_state
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import LunId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.graph_card import GraphCard
 from hvgui.gui.features.storage.volume.traffic import StorageTraffic

@@ -8,13 +8,13 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, Volume
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     with_mark,
 )
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_percent
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.features.storage.volume.busy_list import BusyList
 from hvgui.gui.features.storage.volume.graphs import VolumeGraphs
 from hvgui.gui.features.storage.volume.traffic import StorageTraffic, TrafficMeter
@@ -24,9 +24,9 @@ from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.model.scheduling import timer
-from hvgui.gui.space.reach import lun_reach, volume_reach
-from hvgui.gui.space.reach_picture import ReachPicture
 from hvgui.gui.space.space_bar import SpaceBar
+from hvgui.gui.space.storage_paths import lun_reach, volume_reach
+from hvgui.gui.space.storage_paths_picture import StoragePathsPicture
 from hvgui.gui.space.stored_vms import find_stored_vms
 from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.translate import counted, tr
@@ -69,12 +69,12 @@ class VolumeTab(QScrollArea):
         history_of(cluster_view.bridge).past_came.connect(self.refresh)
 
     def _lay_out(self) -> None:
-        page = PageGround(self.viewport())
+        page = PageBackground(self.viewport())
         self.space_bar = SpaceBar(page, bar_lines=2.6)
         self.used = Label(role="strong", name="used space")
         self._space_panel = _panel(page, tr("Space in use"), self.used, self.space_bar)
 
-        self.reach_picture = ReachPicture(page)
+        self.reach_picture = StoragePathsPicture(page)
         self._reach_sign = ToneIcon(page, pixels=16)
         self._reach_sentence = WrappedLabel(name="reach sentence")
         sentence = hbox(self._reach_sign, (self._reach_sentence, 1), spacing=6)

@@ -15,7 +15,7 @@ from hvgui.cluster.records.storage import DiskKind, Slot, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.cluster.rules.knowledge.figures import is_file_size_assumed
+from hvgui.cluster.rules.knowledge.assumed_figures import is_file_size_assumed
 from hvgui.cluster.rules.vms.guests import bus_order
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes

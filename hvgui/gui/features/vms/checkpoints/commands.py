@@ -6,7 +6,7 @@ from functools import partial
 
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vms
 from hvgui.gui.commands.request_commands import first_refusal, no_vm
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import is_refused

@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.snapshots import by_id, taken_text
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, Steps, import_named, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, import_named, open_in_steps
 from hvgui.gui.features.vms.checkpoints.chain_picture import ChainPicture, steps_to
 from hvgui.gui.features.vms.checkpoints.forms import ApplyForm, DeleteForm, TakeForm
 from hvgui.gui.features.vms.checkpoints.jobs import (

@@ -16,12 +16,12 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import VirtualDisk, base_disk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_chain_unknown,
     is_file_size_assumed,
     with_mark,
 )
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import RIGHT
 from hvgui.gui.model.objects import Kind

@@ -14,10 +14,10 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import PROMISE, Brief, Figure, Remark, sentences_of
 from hvgui.cluster.results.harm_answer import DATA_LOSS
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_chain_unknown,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, places_of, rating_of_share
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
@@ -38,17 +38,17 @@ from hvgui.gui.jobs.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.load_views import load_metrics, writing_views
-from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
+from hvgui.gui.jobs.recorded_series import RecordedSeries
 from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.storage_contention import slowed_text
 from hvgui.gui.jobs.views import (
     GraphView,
     plain_curve,
     space_views,
     writes_anything,
 )
-from hvgui.gui.jobs.waiting import slowed_text
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
@@ -85,7 +85,7 @@ class CheckpointJob(RequestJob):
         self.checkpoint = checkpoint
         self._planned_chain: list[ChainStep] = []
         self._space = CheckpointBytes(vms[:_MAX_GRAPHED_VMS])
-        self._space_readings = NotedLine()
+        self._space_readings = RecordedSeries()
 
     @property
     def vm(self) -> VirtualMachine:

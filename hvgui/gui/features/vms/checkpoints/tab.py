@@ -14,7 +14,7 @@ from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.gui.cards.panels import PageGround, Panel
+from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
@@ -33,7 +33,7 @@ ICONS = Qt.ToolButtonStyle.ToolButtonIconOnly
 ICONS_AND_TEXT = Qt.ToolButtonStyle.ToolButtonTextBesideIcon
 
 
-class SnapshotsTab(PageGround):
+class SnapshotsTab(PageBackground):
     """The tree of a VM's checkpoints above its disk files. It emits `wanted` for a command, and its owner runs that."""
 
     wanted = Signal(object)

@@ -8,7 +8,7 @@ from operator import attrgetter
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.command import FILE_MENU, VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, opens, the_vms
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem

@@ -10,7 +10,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.import_export.export_files import ExportedFilesPanel
 from hvgui.gui.features.vms.import_export.export_form import ExportForm
 from hvgui.gui.features.vms.import_export.export_job import ExportJob

@@ -17,10 +17,10 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     has_assumed_file,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_files_bytes
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes

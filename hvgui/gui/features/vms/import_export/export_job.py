@@ -11,15 +11,15 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief, Detail, Figure, extended
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     has_assumed_file,
 )
+from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
 from hvgui.cluster.rules.measurements.time_ranges import copy_range
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.plan import ExportPlan
 from hvgui.gui.features.vms.import_export.export_form import FOLDER_SETTING, ExportDraft

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, places_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.jobs.draft import Draft

@@ -14,7 +14,7 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.figures import is_reserve_unknown
+from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown
 from hvgui.cluster.rules.network.switches import every_switch
 from hvgui.cluster.rules.storage.new_files import new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace

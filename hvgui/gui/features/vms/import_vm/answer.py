@@ -13,10 +13,10 @@ from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import NEUTRAL, Rating
-from hvgui.cluster.rules.knowledge.figures import has_assumed_file, rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.vms.import_vm.graphs import space_change
 from hvgui.gui.features.vms.import_vm.identities import IdCard, IdChange, ShownCopy
@@ -27,11 +27,11 @@ from hvgui.gui.jobs.answers import with_reasons
 from hvgui.gui.jobs.figures import copy_figures, space_figures, speed_figures, time_figures, whole_time
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.sent_answer import describe_sent
-from hvgui.gui.jobs.waiting import is_load_known, slowed_text
+from hvgui.gui.jobs.storage_contention import is_load_known, slowed_text
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.followed_job_texts import running_job_text, silence_text
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.measured import running_job_text, silence_text
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import Preview

@@ -17,8 +17,8 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.configuration import file_key

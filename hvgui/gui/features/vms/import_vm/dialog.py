@@ -9,7 +9,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, Steps, open_in_steps
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps
 from hvgui.gui.features.vms.import_vm.answer import answer_of, destination_text, subject_text
 from hvgui.gui.features.vms.import_vm.form import ImportForm
 from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab

@@ -16,14 +16,14 @@ from PySide6.QtWidgets import QAbstractButton, QWidget
 from hvgui.cluster.records.gaps import RecordFact
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
+from hvgui.cluster.rules.knowledge.assumed_figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.storage.new_files import has_placeholder, new_root
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.guests import is_linux
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NetworkId, NodeId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.imports.found_vms import MAX_VCPUS, FoundVm

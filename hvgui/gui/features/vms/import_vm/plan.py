@@ -28,7 +28,7 @@ from hvgui.requests.checks.new_vm_checks import (
     spelling_problems,
 )
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, warning
-from hvgui.requests.findings.join import with_findings
+from hvgui.requests.findings.request_warnings import with_findings
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, copy_problem, hardware_warnings
 
 FEW_VMS = 500

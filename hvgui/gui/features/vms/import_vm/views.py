@@ -8,7 +8,7 @@ from functools import partial
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import Task, TaskKind
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.steps import is_generalized

@@ -16,25 +16,25 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
-from hvgui.gui.features.vms.memory.figures import large_figures, more_figures
-from hvgui.gui.features.vms.memory.job import MemoryJob
-from hvgui.gui.features.vms.memory.judge import (
+from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
+from hvgui.gui.features.vms.memory.diagnosis import (
     AT_MAXIMUM,
     NODE_IS_FULL,
-    MemoryJudge,
+    MemoryDiagnosis,
     MemoryRemark,
     doubt_on,
     seriousness,
 )
+from hvgui.gui.features.vms.memory.figures import large_figures, more_figures
+from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
-from hvgui.gui.features.vms.memory.squeeze import rivals_of
 from hvgui.gui.jobs.answers import end_text, with_explanations
 from hvgui.gui.jobs.figures import time_figures
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text
 from hvgui.gui.model.labels.remarks import remarks_of
-from hvgui.gui.model.measured import jobs_of, running_job_text
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.memory_checks import WEIGHT
 from hvgui.requests.checks.memory_warnings import maximum_notes, memory_warnings
@@ -201,7 +201,7 @@ def _judgment_on(outlook: MemoryOutlook, vm: VirtualMachine) -> Remark:
             return Remark(Rating.UNKNOWN, tr("Calculating the forecast..."))
         if forecast.preview.duration_seconds is None:
             return Remark(Rating.UNKNOWN, tr("The forecast ended before the change was complete."))
-    judge = MemoryJudge(
+    judge = MemoryDiagnosis(
         outlook.cluster,
         outlook.as_drafted(vm),
         outlook.path_of(vm),

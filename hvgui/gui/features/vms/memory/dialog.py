@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.memory.answer import answer_of, remedy_for_shortage
 from hvgui.gui.features.vms.memory.demand_patterns import usual_loads
 from hvgui.gui.features.vms.memory.draft import MemoryDraft

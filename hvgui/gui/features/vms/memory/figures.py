@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.brief import Detail, Figure
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     MEMORY_DEMAND,
     MEMORY_IN_USE,
     is_reserve_unknown,
@@ -16,9 +16,9 @@ from hvgui.cluster.rules.knowledge.figures import (
 )
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic, memory_status, pressure, target_bytes
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes
-from hvgui.gui.features.vms.memory.judge import static_need_bytes
+from hvgui.gui.features.vms.memory.diagnosis import static_need_bytes
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, DEMAND, MemoryOutlook
 from hvgui.gui.model.labels.states import MEMORY_STATES
 from hvgui.gui.model.labels.vms import shows_unmonitored

@@ -10,7 +10,7 @@ from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QCheckBox, QFrame
 
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     rests_on_stand_in,
 )
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
@@ -32,7 +32,7 @@ from hvgui.gui.widgets.controls import Explanation, enable_unless, push_button
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, memory_size, number
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.checks.memory_checks import BUFFER_PERCENT, WEIGHT
-from hvgui.requests.core.entered import (
+from hvgui.requests.core.entered_values import (
     is_assumed,
 )
 from hvgui.requests.vms.lifecycle import StartVm

@@ -11,7 +11,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.tones import Ink
-from hvgui.cluster.rules.knowledge.figures import is_reserve_unknown
+from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
@@ -29,8 +29,8 @@ from hvgui.gui.graphs.metric_history import StoredMetrics
 from hvgui.gui.graphs.node_memory import stack_of
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand, value_at
 from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.model.labels.figures import is_sample_assumed
-from hvgui.gui.model.measured import jobs_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, spring, vbox
 

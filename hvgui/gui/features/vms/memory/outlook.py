@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.rules.knowledge.corrections import resized
+from hvgui.cluster.rules.knowledge.corrected_records import resized
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.memory.demand_patterns import steady_demand

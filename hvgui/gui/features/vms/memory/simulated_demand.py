@@ -17,9 +17,15 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.cluster.values.units import MIB, NANOSECONDS, format_bytes
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.memory.balloon_inflation import (
+    BalloonInflation,
+    is_peak,
+    is_squeezed,
+    plan_squeeze,
+    rivals_of,
+)
 from hvgui.gui.features.vms.memory.demand_patterns import PRESETS, PRESETS_BY_ID, steady_demand, usual_loads
 from hvgui.gui.features.vms.memory.outlook import BALLOON, DEMAND, MemoryOutlook
-from hvgui.gui.features.vms.memory.squeeze import Squeeze, is_peak, is_squeezed, plan_squeeze, rivals_of
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_tone
@@ -119,7 +125,7 @@ class SimulatedDemand(QWidget):
             why_not = tr("All guests have their usual load.")
         enable_unless(self.usual, why_not, tr("Restores the original memory demand of all guests."))
 
-    def _offer_squeeze(self, squeeze: Squeeze, why_not: str) -> None:
+    def _offer_squeeze(self, squeeze: BalloonInflation, why_not: str) -> None:
         if squeeze.by_rivals:
             node = self._bridge.cluster.nodes[self._outlook.shown_vm.owner]
             name = self.fontMetrics().elidedText(node.name, Qt.TextElideMode.ElideMiddle, 80)
@@ -172,21 +178,21 @@ class SimulatedDemand(QWidget):
             return curve.level * startup_bytes
         return self._outlook.present(DEMAND, vm) or curve.usual * startup_bytes
 
-    def _plan_squeeze(self) -> Squeeze:
+    def _plan_squeeze(self) -> BalloonInflation:
         cluster = self._bridge.cluster
         vm = self._outlook.shown_vm
         is_tried = any(self._usual.is_tried(rival) for rival in rivals_of(cluster, vm))
         if is_tried and takes_part(cluster, vm) and is_squeezed(cluster, vm):
             # The button keeps its name, and a second click doesn't spoil the squeeze.
             text = tr("The other VMs demand their maximum until you click 'Usual load'. Memory is shared by weight.")
-            return Squeeze(text, by_rivals=True)
+            return BalloonInflation(text, by_rivals=True)
         begin_seconds = self._outlook.now_seconds
         if self._bridge.pace.playing:
             # A running clock is ahead of what the window knows, and keeps running until the requests arrive.
             begin_seconds += min(self._bridge.pace.wanted_speed, _FASTEST_SPEED)
         return plan_squeeze(cluster, vm, begin_seconds, self._outlook.present(BALLOON, vm))
 
-    def _explain(self, vm: VirtualMachine, squeeze: Squeeze) -> str:
+    def _explain(self, vm: VirtualMachine, squeeze: BalloonInflation) -> str:
         """Say what the trial does now, or what to try next."""
         cluster = self._bridge.cluster
         if self.pattern.value:

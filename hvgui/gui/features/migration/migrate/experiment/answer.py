@@ -14,9 +14,9 @@ from hvgui.cluster.results.brief import PROMISE, Brief, Detail, Figure, Remark, 
 from hvgui.cluster.results.harm_answer import CLIENTS_NOTICE, at_most_amber, few_names
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import is_long_blackout
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names

@@ -11,7 +11,7 @@ import numpy as np
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import MigrationTimings
-from hvgui.cluster.rules.knowledge.figures import rests_on_stand_in
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.comparison_side import forecast_stream

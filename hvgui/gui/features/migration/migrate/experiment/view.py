@@ -9,10 +9,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
+from hvgui.cluster.rules.knowledge.assumed_figures import with_mark
 from hvgui.cluster.rules.knowledge.facts import source_of
-from hvgui.cluster.rules.knowledge.figures import with_mark
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.marks import marked
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
 from hvgui.gui.features.migration.migrate.client_view import ClientPicture, ClientState
 from hvgui.gui.features.migration.migrate.experiment.answer import answer_experiment, foresee_clients
@@ -44,7 +44,7 @@ from hvgui.gui.widgets.forms.form_page import scrolled
 from hvgui.lab.forecasts.migration_experiment import ExperimentForecast, MigrationConditions, MigrationRoute
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.cluster_networks import SetLinkSpeed
-from hvgui.requests.vms.corrections import CorrectMemoryWrites
+from hvgui.requests.vms.correct_size_and_writes import CorrectMemoryWrites
 
 _BUTTON_WIDTH, _BUTTON_HEIGHT = 80, 32
 _HINT_INDENT = 8

@@ -33,9 +33,9 @@ from hvgui.gui.jobs.answers import (
 from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures, whole_time
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.sent_answer import describe_sent
-from hvgui.gui.jobs.waiting import slowed_text, wait_figures
+from hvgui.gui.jobs.storage_contention import slowed_text, wait_figures
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.measured import jobs_of, running_job_text, silence_text
+from hvgui.gui.model.followed_job_texts import jobs_of, running_job_text, silence_text
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.checks.volume_choice import volume_option
 

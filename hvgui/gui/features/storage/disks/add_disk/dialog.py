@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.disks.add_disk.answer import answer_of
 from hvgui.gui.features.storage.disks.add_disk.form import AddDiskForm
 from hvgui.gui.features.storage.disks.add_disk.graphs import AddDiskGraphs

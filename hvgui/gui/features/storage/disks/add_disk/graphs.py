@@ -13,7 +13,7 @@ from hvgui.gui.features.storage.disks.traffic_curves import guest_views
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.jobs.load_views import with_space
-from hvgui.gui.model.measured import jobs_of
+from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, vbox

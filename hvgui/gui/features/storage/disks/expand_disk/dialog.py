@@ -11,7 +11,7 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.guests import disk_at
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import Steps
+from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.storage.disks.expand_disk.form import ExpandDiskForm
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskGrowth, UnreadDisks

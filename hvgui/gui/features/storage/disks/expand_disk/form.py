@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, Slot
-from hvgui.cluster.rules.knowledge.figures import (
+from hvgui.cluster.rules.knowledge.assumed_figures import (
     is_file_size_assumed,
     rests_on_stand_in,
 )

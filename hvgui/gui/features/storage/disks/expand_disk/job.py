@@ -14,8 +14,8 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.guests import disk_at, is_linux
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.marks import marked
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.disks.disk_traffic import (
     DiskTraffic,

@@ -1,0 +1,339 @@
+"""Says in a few words whether a VM gets the memory that it needs, and what stands in the way if it doesn't."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from functools import reduce
+
+import numpy as np
+from msgspec.structs import replace
+from numpy.typing import NDArray
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.sources import Input, Source
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Remark, as_sentence
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.assumed_figures import (
+    rests_on_stand_in,
+)
+from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, gap_clause
+from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_dynamic, is_starving, target_bytes, why_it_stands
+from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
+from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
+from hvgui.gui.features.vms.memory.outlook import MemoryPath
+from hvgui.gui.model.labels.vms import shows_unmonitored, vm_state
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.storage_checks import memory_file_room
+
+AT_MAXIMUM = "at-maximum"
+NODE_IS_FULL = "node-is-full"
+NODE_IS_TOO_SMALL = "node-is-too-small"
+
+_FULL_BYTES = 16 * MIB
+"""A node with less than this available has nothing to give."""
+_SAME_SHARE = 0.06
+"""Fluctuations in demand below this share are ignored."""
+
+
+class MemoryRemark(Remark, frozen=True, gc=False):
+    """A remark that can also lead an answer."""
+
+    lines: tuple[str, ...] = ()
+    """A headline of a few words, its reason, and what is only shown on request."""
+    starves: bool = False
+    """Whether the VM lacks more than its buffer."""
+
+    def followed_by(self, line: str) -> MemoryRemark:
+        """Return the remark with one more sentence."""
+        return replace(self, text=f"{as_sentence(self.text)} {line}", lines=(*self.lines, line))
+
+
+def seriousness(remark: Remark) -> tuple[int, bool]:
+    """Return the key for finding the worst remark. All shortages have one color."""
+    return remark.rating.rank, isinstance(remark, MemoryRemark) and remark.starves
+
+
+@dataclass(frozen=True)
+class _Shortage:
+    """The moment at which a VM lacks the most."""
+
+    assigned_bytes: float
+    demand_bytes: float
+    is_node_full: bool
+
+
+@dataclass(frozen=True)
+class _Limit:
+    """Less than a VM wants, which it can't grow beyond. The forecast may end before it gets there."""
+
+    size_bytes: float
+    remark: MemoryRemark
+    is_of_node: bool = False
+
+
+@dataclass(frozen=True)
+class MemoryDiagnosis:
+    """Judges one VM, which has the settings of the forecast."""
+
+    cluster: Cluster
+    vm: VirtualMachine
+    path: MemoryPath
+    is_hypothetical: bool = False
+    """Whether the path follows something that isn't applied yet, so that all of it is in the future."""
+    sees_balloon: bool = True
+
+    def remark(self) -> Remark:
+        """Return the sentence with its rating."""
+        if not self.vm.assigned_bytes:
+            return self._without_memory()
+        if not is_dynamic(self.cluster, self.vm):
+            return self._static()
+        if why := why_it_stands(self.cluster, self.vm):
+            return Remark(Rating.IN_PROGRESS, why)
+        remark = self._held_back() or self._still_growing() or self._enough()
+        if not self.path.moves_to:
+            return remark
+        return remark.followed_by(tr("Then it will migrate to {node}.", node=self.path.moves_to))
+
+    def _remark(self, rating: Rating, headline: str, reason: str = "", **values: str) -> MemoryRemark:
+        names = {"vm": self.vm.name, "node": self.cluster.nodes[self.vm.owner].name}
+        headline = tr(headline, **names, **values)
+        remark = MemoryRemark(rating, headline, lines=(headline,))
+        if not reason:
+            return remark
+        is_assumed = "{size}" in reason and rests_on_stand_in(self.cluster, self.vm, Input.VM_MEMORY)
+        return remark.followed_by(marked(tr(reason, **names, **values), is_assumed))
+
+    def _without_memory(self) -> MemoryRemark:
+        vm = self.vm
+        if shows_unmonitored(self.cluster, vm):
+            reason = "{node} is isolated, so its memory isn't known."
+            return self._remark(Rating.WARNING, "{vm} is unmonitored", reason)
+        reason = "It has no memory now."
+        if not vm.state.holds_memory and vm.memory_bytes == vm.memory.settings.startup_bytes:
+            reason = "It will start with {size}."
+        state = vm_state(vm).lower()
+        return self._remark(Rating.IN_PROGRESS, "{vm} is {state}", reason, state=state, size=size_text(vm.memory_bytes))
+
+    def _static(self) -> MemoryRemark:
+        size_bytes = self.vm.memory.settings.startup_bytes
+        is_resized = size_bytes != self.vm.assigned_bytes
+        needed_bytes = static_need_bytes(self.vm)
+        if is_starving(needed_bytes, size_bytes):
+            size, demand = _compared(size_bytes, needed_bytes)
+            headline = "{vm} will be short of memory" if is_resized else "{vm} is short of memory"
+            return self._remark(
+                SHORTAGE_RATING, headline, "It needs {demand} and gets {size}.", size=size, demand=demand
+            )
+        if is_resized:
+            reason = "Its static memory will be {size}."
+            return self._remark(Rating.GOOD, "{vm} will have enough", reason, size=size_text(size_bytes))
+        return self._remark(Rating.IN_PROGRESS, "{vm} has static memory")
+
+    # Too little
+
+    def _held_back(self) -> MemoryRemark | None:
+        """Name the tightest limit, because raising another one wouldn't help."""
+        shortage = self._worst_shortage()
+        limits = [limit for limit in (self._file_limit(), self._node_limit()) if limit is not None]
+        tightest = min(limits, key=lambda limit: limit.size_bytes, default=None)
+        if shortage is not None and (tightest is None or self._is_tighter(shortage, tightest)):
+            return self._short(shortage)
+        return None if tightest is None else tightest.remark
+
+    def _is_tighter(self, shortage: _Shortage, limit: _Limit) -> bool:
+        """A full node is told as the forecast shows it, if nothing else would stop the VM sooner."""
+        if limit.is_of_node:
+            return shortage.is_node_full or shortage.assigned_bytes <= limit.size_bytes
+        return shortage.assigned_bytes + _FULL_BYTES < limit.size_bytes
+
+    def _node_limit(self) -> _Limit | None:
+        """Return what the VM could get if all others on its node shrank to their minimum, unless that is enough."""
+        cluster = self.cluster
+        demand_bytes = float(self.path.demand_bytes.max())
+        wanted_bytes = target_bytes(demand_bytes, self.vm.memory.settings)
+        reachable_bytes = self.vm.assigned_bytes + max(0, cluster.free_bytes_on(self.vm.owner))
+        if wanted_bytes <= reachable_bytes + _FULL_BYTES or self.path.moves_to:
+            return None
+        for rival in rivals_of(cluster, self.vm):
+            reachable_bytes += max(0, rival.assigned_bytes - rival.memory.settings.least_bytes)
+        # Other VMs may leave the node, or shut down.
+        reachable_bytes = max(reachable_bytes, int(self.path.assigned_bytes.max()))
+        if wanted_bytes <= reachable_bytes + _FULL_BYTES or doubt_on_free_memory(cluster, self.vm.owner):
+            return None
+        reason = "It can give {size} at most, for a demand of up to {demand}."
+        size, demand = _compared(reachable_bytes, demand_bytes)
+        remark = self._remark(SHORTAGE_RATING, "{node} is too small for {vm}", reason, size=size, demand=demand)
+        remark = replace(remark, starves=is_starving(demand_bytes, reachable_bytes))
+        return _Limit(reachable_bytes, replace(remark, code=NODE_IS_TOO_SMALL), is_of_node=True)
+
+    def _file_limit(self) -> _Limit | None:
+        file_room = memory_file_room(self.cluster, self.vm)
+        if file_room is None:
+            return None
+        place, room_bytes = file_room
+        reachable_bytes = self.vm.assigned_bytes + room_bytes
+        demand_bytes = float(self.path.demand_bytes.max())
+        if target_bytes(demand_bytes, self.vm.memory.settings) <= reachable_bytes + _FULL_BYTES:
+            return None
+        reason = "Beyond {size}, {place} has no room for its memory file."
+        remark = self._remark(
+            SHORTAGE_RATING, "{vm} can't grow enough", reason, size=size_text(reachable_bytes), place=place
+        )
+        remark = replace(remark, starves=is_starving(demand_bytes, reachable_bytes))
+        return _Limit(reachable_bytes, remark.followed_by(tr("Free some space.")))
+
+    def _short(self, shortage: _Shortage) -> MemoryRemark:
+        starves = is_starving(shortage.demand_bytes, shortage.assigned_bytes)
+        if self._is_now(shortage):
+            # The sizes are in the figures.
+            headline = "{node} is out of memory" if shortage.is_node_full else "{vm} is at its maximum"
+            reason = "{vm} is short of memory." if starves else "{vm} has less than its buffer."
+            remark = self._remark(SHORTAGE_RATING, headline, reason)
+        else:
+            headline = "{node} will run out of memory" if shortage.is_node_full else "{vm} will reach its maximum"
+            reason = "{vm} will get {size} for a demand of up to {demand}."
+            size, demand = _compared(shortage.assigned_bytes, shortage.demand_bytes)
+            remark = self._remark(SHORTAGE_RATING, headline, reason, size=size, demand=demand)
+            effect = "Its guest will be short of memory." if starves else "That will leave less than its buffer."
+            remark = remark.followed_by(tr(effect))
+        remark = replace(remark, starves=starves)
+        if not shortage.is_node_full:
+            return replace(remark, code=AT_MAXIMUM)
+        if not self.path.moves_to:
+            remark = remark.followed_by(tr("Raise its weight, or move a VM to another node."))
+        return replace(remark, code=NODE_IS_FULL)
+
+    def _worst_shortage(self) -> _Shortage | None:
+        assigned = self.path.assigned_bytes
+        demand = self.path.demand_bytes
+        settings = self.vm.memory.settings
+        is_held_by_node = self._is_held_by_node()
+        wanted = demand * (1 + settings.buffer_percent / 100)
+        granted = np.where(is_held_by_node, assigned, np.minimum(wanted, settings.most_bytes))
+        if len(assigned) > 1:
+            granted[0] = wanted[0]  # The first value was measured before any change.
+        # An unmet demand is worse than any loss of buffer.
+        for lacking in (demand - granted, wanted - granted):
+            worst = int(lacking.argmax())
+            if lacking[worst] > MIB:
+                return _Shortage(granted[worst], demand[worst], bool(is_held_by_node[worst]))
+        return None
+
+    def _is_held_by_node(self) -> NDArray[np.bool_]:
+        """Return for each moment whether the VM could grow, but doesn't because its node is full."""
+        assigned = self.path.assigned_bytes
+        is_growing = np.zeros(len(assigned), dtype=np.bool_)
+        if len(assigned) > 1:
+            is_growing[:-1] = assigned[1:] > assigned[:-1]
+            is_growing[-1] = is_growing[-2]
+        # Each VM's share is rounded down to whole MB, so a full node with many VMs has more left over.
+        full_bytes = max(_FULL_BYTES, self.cluster.vm_count_on(self.vm.owner) * MIB)
+        is_node_full = self.path.node_free_bytes < full_bytes
+        is_below_maximum = assigned < self.vm.memory.settings.most_bytes - MIB
+        return is_node_full & is_below_maximum & ~is_growing
+
+    def _is_now(self, shortage: _Shortage) -> bool:
+        has_that_size = _is_same(self.path.assigned_bytes[0], shortage.assigned_bytes)
+        has_that_demand = _is_same(self.path.demand_bytes[0], shortage.demand_bytes)
+        return has_that_size and has_that_demand and not self.is_hypothetical
+
+    # Enough
+
+    def _still_growing(self) -> MemoryRemark | None:
+        """The forecast ends before the VM has what it needs, so this isn't good news yet."""
+        assigned = self.path.assigned_bytes
+        demand_bytes = float(self.path.demand_bytes[-1])
+        wanted_bytes = target_bytes(demand_bytes, self.vm.memory.settings)
+        is_short = is_starving(demand_bytes, assigned[-1])
+        # The buffer lags behind every rising demand. That only matters if the node can't refill it.
+        if not is_short and self.path.node_free_bytes[-1] >= wanted_bytes - assigned[-1]:
+            return None
+        grows_at_the_end = len(assigned) > 1 and assigned[-1] > assigned[-2]
+        if grows_at_the_end and _is_clearly_less(assigned[-1], wanted_bytes):
+            reason = "In a minute it will have {size} of {target}."
+            size = size_text(assigned[-1])
+            target = size_text(wanted_bytes)
+            return self._remark(Rating.IN_PROGRESS, "{vm} will keep growing", reason, size=size, target=target)
+        if is_short:
+            return self._remark(Rating.IN_PROGRESS, "{vm} is receiving memory", "It doesn't have enough yet.")
+        return None
+
+    def _enough(self) -> MemoryRemark:
+        good_news = self._good_news()
+        if not is_starving(self.path.demand_bytes[0], self.path.assigned_bytes[0]):
+            return good_news
+        remark = self._remark(Rating.IN_PROGRESS, "{vm} will get what it needs", "It's short of memory for now.")
+        return reduce(MemoryRemark.followed_by, good_news.lines[1:], remark)
+
+    def _good_news(self) -> MemoryRemark:
+        assigned = self.path.assigned_bytes
+        if _is_clearly_less(assigned[0], assigned.max()):
+            reason = "At its peak it will take {size}."
+            remark = self._remark(Rating.GOOD, "{vm} will get what it needs", reason, size=size_text(assigned.max()))
+            node = self.cluster.nodes[self.vm.owner].name
+            free = size_text(self.path.node_free_bytes.min())
+            return remark.followed_by(tr("At that peak, {node} will have {free} available.", node=node, free=free))
+        headline = "{vm} will have enough" if self.is_hypothetical else "{vm} has what it needs"
+        if _is_clearly_less(assigned[-1], assigned[0]):
+            reason = "The balloon will take back {size}." if self.sees_balloon else "It will give back {size}."
+            return self._remark(Rating.GOOD, headline, reason, size=size_text(assigned[0] - assigned[-1]))
+        return self._remark(Rating.GOOD, headline)
+
+
+def static_need_bytes(vm: VirtualMachine) -> float:
+    """Return what a guest with static memory needs. Its measured demand never exceeds what it has."""
+    return vm.load.memory.usual * vm.memory.settings.startup_bytes
+
+
+def doubt_on(cluster: Cluster, vm: VirtualMachine, *, is_demand_given: bool) -> Remark | None:
+    """Return which figure of a remark is only a default. `is_demand_given`: it was just measured, or chosen."""
+    if reason := _why_sizes_are_assumed(cluster, vm):
+        return Remark(Rating.WARNING, reason)
+    if is_demand_given or not vm.assigned_bytes:
+        return None
+    source = source_of(cluster, Input.MEMORY_DEMAND, vm)
+    if source is Source.ESTIMATED:
+        return Remark(Rating.UNKNOWN, tr("The demand of {vm} is an estimate.", vm=vm.name))
+    if source is Source.ASSUMED:
+        return Remark(Rating.UNKNOWN, tr("The demand of {vm} wasn't read, so it is assumed.", vm=vm.name))
+    return None
+
+
+def _why_sizes_are_assumed(cluster: Cluster, vm: VirtualMachine) -> str:
+    if source_of(cluster, Input.VM_MEMORY, vm) is Source.ASSUMED:
+        return tr("The memory of {vm} wasn't read, so these sizes are assumed.", vm=vm.name)
+    if source_of(cluster, Topic.VM_STATES, vm).is_stand_in:
+        return tr("{vm} is assumed to be off. Its state wasn't read, so it may be running.", vm=vm.name)
+    if vm.assigned_bytes and (gap := doubt_on_free_memory(cluster, vm.owner)):
+        return tr("The node's free memory is assumed, because {reason}.", reason=gap_clause(cluster, gap))
+    return ""
+
+
+def _is_same(first_bytes: float, second_bytes: float) -> bool:
+    return bool(abs(first_bytes - second_bytes) <= _SAME_SHARE * max(first_bytes, second_bytes))
+
+
+def _is_clearly_less(first_bytes: float, second_bytes: float) -> bool:
+    return first_bytes < second_bytes and not _is_same(first_bytes, second_bytes)
+
+
+def _compared(first_bytes: float, second_bytes: float) -> tuple[str, str]:
+    """Memory moves in whole MB, so a smaller difference is none."""
+    first, second = format_compared_bytes(round(first_bytes / MIB) * MIB, round(second_bytes / MIB) * MIB)
+    return _unbroken(first), _unbroken(second)
+
+
+def size_text(size_bytes: float) -> str:
+    """Format a size of memory for a sentence."""
+    if size_bytes < MIB:
+        return _unbroken("0 MB")
+    return _unbroken(format_bytes(size_bytes))
+
+
+def _unbroken(size: str) -> str:
+    return size.replace(" ", "\N{NO-BREAK SPACE}")

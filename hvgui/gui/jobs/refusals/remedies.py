@@ -1,0 +1,173 @@
+"""Finds the remedy for a refusal: another choice in the same form, or another job that has to come first."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import islice
+from typing import Protocol, runtime_checkable
+
+from msgspec.structs import replace
+from PySide6.QtWidgets import QDialog
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.knowledge.corrected_records import with_node_memory
+from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
+from hvgui.cluster.rules.storage.volume_space import place_size
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import GIB, format_bytes
+from hvgui.gui.jobs.next_step import extending
+from hvgui.gui.jobs.refusals.refusal import OLDER_PROCESSOR, RefusedRequest
+from hvgui.gui.model.migration import Migration
+from hvgui.gui.model.objects import Ref, node_ref, vm_ref
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.forms.quantity_field import larger_size
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.core.lack_of_room import LackOfMemory, LackOfSpace
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm
+from hvgui.requests.nodes.servicing import AddNodeMemory
+from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume
+from hvgui.requests.vms.lifecycle import ShutDownVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+_MIGRATE = "vm.live-migrate-ask"
+_MAX_TRIED = 12
+"""Each migration that is tried costs a check on the window's thread."""
+_USED_SHARES = (0.75, 0.99)
+"""How full an extended place is after the job. The second is for a pool that has no more."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class RemedyJob(Fix):
+    """A remedy that opens the dialog of another job."""
+
+    command: str
+    refs: tuple[Ref, ...]
+    page: str = ""
+    proposal: Request | None = None
+    """What that dialog's form is filled from."""
+
+
+@runtime_checkable
+class RemedyDialog(Protocol):
+    """What the command of a `RemedyJob` opens."""
+
+    def serve_as_cure(self, refused: QDialog, proposal: Request | None) -> None:
+        """Propose what another dialog needs, and lead back to it afterward."""
+
+
+def cures_of(cluster: Cluster, refused: RefusedRequest) -> Iterator[Fix]:
+    """Yield the best one first."""
+    request, problem = refused
+    if migration := refused.between_processors:
+        yield from _for_processors(cluster, migration, problem.code)
+    elif isinstance(problem, LackOfMemory):
+        yield from _for_memory(cluster, request, problem)
+    elif isinstance(problem, LackOfSpace):
+        yield from _for_space(cluster, problem)
+
+
+def _for_processors(cluster: Cluster, migration: Migration, code: str) -> Iterator[Fix]:
+    vm = cluster.vms[migration.vm]
+    if code == OLDER_PROCESSOR and not ShutDownVm(vm.id).refusals(cluster):
+        template = "Restart {vm}..." if vm.processor_compatibility else "Turn it on and restart {vm}..."
+        label = tr(template, vm=vm.name)
+        yield RemedyJob(label, command=_MIGRATE, page="compatibility", refs=(vm_ref(vm.id),), proposal=migration)
+    move = MoveVm(vm=vm.id, to=migration.to, ignore_affinity_rules=migration.ignore_affinity_rules)
+    if all(problem.code != code for problem in move.refusals(cluster)):
+        yield Fix(tr("Move it with a restart"), instead=move)
+
+
+def _for_memory(cluster: Cluster, request: Request, lack: LackOfMemory) -> Iterator[Fix]:
+    if isinstance(request, Migration):
+        elsewhere = (replace(request, to=node) for node in _nodes_with(cluster, lack.needed_bytes, lack.node))
+        if other := _first_possible(cluster, elsewhere):
+            yield Fix(tr("Use {node}", node=cluster.nodes[other.to].name), instead=other)
+    if move := _first_possible(cluster, _moves_that_make_room(cluster, request, lack)):
+        label = tr("Migrate {vm} to {node} first...", vm=cluster.vms[move.vm].name, node=cluster.nodes[move.to].name)
+        yield RemedyJob(label, command=_MIGRATE, refs=(vm_ref(move.vm),), proposal=move)
+    if isinstance(request, SetMemory):
+        fitting_bytes = (request.settings.startup_bytes - lack.missing_bytes) // GIB * GIB
+        if fitting_bytes > 0:
+            smaller = replace(request, settings=replace(request.settings, startup_bytes=fitting_bytes))
+            yield Fix(tr("Use {size}", size=format_bytes(fitting_bytes)), instead=smaller)
+    elif move is None and (last_resort := _last_resort(cluster, request, lack)):
+        yield last_resort
+
+
+def _last_resort(cluster: Cluster, request: Request, lack: LackOfMemory) -> Fix | None:
+    node = cluster.nodes[lack.node]
+    for vm in _neighbors_to_leave(cluster, request, lack):
+        if not ShutDownVm(vm.id).refusals(cluster):
+            question = tr("Shut down {vm} to free its memory on {node}?", vm=vm.name, node=node.name)
+            return Fix(tr("Shut down {vm}", vm=vm.name), (ShutDownVm(vm.id),), question=question)
+    needed_bytes = node.memory_for_vms_bytes + lack.missing_bytes
+    size_bytes = node.memory_bytes
+    while with_node_memory(node, size_bytes).memory_for_vms_bytes < needed_bytes:
+        size_bytes = larger_size(size_bytes)
+    addition = AddNodeMemory(node.id, size_bytes)
+    if addition.refusals(cluster):
+        return None
+    label = tr("Add memory to {node}...", node=node.name)
+    return RemedyJob(label, command="node.settings", refs=(node_ref(node.id),), page="memory", proposal=addition)
+
+
+def _first_possible(cluster: Cluster, migrations: Iterator[Migration]) -> Migration | None:
+    return next((request for request in islice(migrations, _MAX_TRIED) if not request.refusals(cluster)), None)
+
+
+def _nodes_with(cluster: Cluster, free_bytes: int, left_out: NodeId) -> Iterator[NodeId]:
+    """Yield the nodes that are known to have so much memory free, with the emptiest first."""
+    for node in sorted(cluster.nodes, key=cluster.free_bytes_on, reverse=True):
+        if cluster.free_bytes_on(node) < free_bytes:
+            return
+        if node != left_out and cluster.nodes[node].is_up and not doubt_on_free_memory(cluster, node):
+            yield node
+
+
+def _moves_that_make_room(cluster: Cluster, request: Request, lack: LackOfMemory) -> Iterator[Migration]:
+    """A VM that is to grow can leave itself."""
+    if isinstance(request, SetMemory):
+        for node in islice(_nodes_with(cluster, request.settings.startup_bytes, lack.node), 2):
+            yield LiveMigrate(request.vm, node, queue=True)
+    for vm in _neighbors_to_leave(cluster, request, lack):
+        for node in islice(_nodes_with(cluster, vm.assigned_bytes, lack.node), 2):
+            yield LiveMigrate(vm.id, node, queue=True)
+
+
+def _neighbors_to_leave(cluster: Cluster, request: Request, lack: LackOfMemory) -> list[VirtualMachine]:
+    """Return the smallest VM that frees enough first. After one that frees less, the next cure names another."""
+    others = (cluster.vms[vm] for vm in cluster.vms_on(lack.node) if vm != getattr(request, "vm", None))
+    running = sorted((vm for vm in others if vm.is_running), key=lambda vm: vm.assigned_bytes)
+    if sum(vm.assigned_bytes for vm in running) < lack.missing_bytes:
+        return []
+    enough = [vm for vm in running if vm.assigned_bytes >= lack.missing_bytes]
+    smaller = [vm for vm in reversed(running) if vm.assigned_bytes < lack.missing_bytes]
+    return [*enough, *smaller][:_MAX_TRIED]
+
+
+def _for_space(cluster: Cluster, lack: LackOfSpace) -> Iterator[Fix]:
+    possible = (request for request in _extensions(cluster, lack) if not request.refusals(cluster))
+    if extension := next(possible, None):
+        step = extending(cluster, lack.place)
+        label = tr("Extend {volume}...", volume=lack.place.name_in(cluster))
+        yield RemedyJob(label, command=step.command, refs=step.refs, proposal=extension)
+
+
+def _extensions(cluster: Cluster, lack: LackOfSpace) -> Iterator[Request]:
+    size = place_size(cluster, lack.place)
+    if size is None:
+        return
+    pool_limits_it = size.size_bytes - size.used_bytes > lack.needed_bytes + GIB
+    if pool_limits_it:
+        return
+    for share in _USED_SHARES:
+        new_bytes = math.ceil((size.size_bytes + lack.missing_bytes) / share / GIB) * GIB
+        if lack.place.volume is not None:
+            yield ExtendVolume(lack.place.volume, new_bytes)
+        elif lack.place.lun is not None:
+            yield ExtendLun(lack.place.lun, new_bytes)

@@ -1,0 +1,128 @@
+"""The verdict on a VM's memory is never positive while the guest is short of memory."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.vms.memory.diagnosis import MemoryDiagnosis, doubt_on
+from hvgui.gui.features.vms.memory.outlook import MemoryPath
+from hvgui.gui.model.labels.remarks import remarks_of
+from hvgui.requests.vms.memory_and_processors import SetMemory
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
+from tests.harness.inventories.collected_inventories import cluster_of, sound_inventory
+from tests.harness.inventories.less_knowledge import OMISSIONS
+
+
+@pytest.mark.parametrize(
+    ("assigned", "demand", "free", "tone", "text"),
+    [
+        ((2.4, 2.4, 2.4), (2, 2, 2), (1, 1, 1), "good", "has what it needs"),
+        (
+            (1, 2, 2.4, 2.4),
+            (2, 2, 2, 2),
+            (3, 2, 1.6, 1.6),
+            "accent",
+            "it will take 2.4 GB. At that peak, NODE1 will have 1.6 GB available",
+        ),
+        ((1, 1.5, 2.4, 2.4), (2, 2, 2, 2), (0, 0, 0, 0), "accent", "will get what it needs"),
+        ((4, 4, 4), (5, 3.8, 3.8), (1, 1, 1), "warning", "That will leave less than its buffer"),
+        ((3.6, 3, 2.4), (3, 2, 2), (1, 1.6, 2.2), "good", "The balloon will take back 1.2 GB"),
+        ((3, 4, 4), (5, 5, 5), (2, 1, 1), "warning", "its maximum. VM00 will get 4 GB for a demand of up to 5 GB"),
+        ((4, 4, 4), (3.8, 3.8, 3.8), (1, 1, 1), "warning", "is at its maximum"),
+        ((3.6, 3, 2), (3, 3, 3), (1, 0, 0), "warning", "VM00 will get 2 GB for a demand of up to 3 GB"),
+        ((2, 2, 2), (3, 3, 3), (0, 0, 0), "warning", "NODE1 is out of memory"),
+        ((2.1, 2.1, 2.1), (2, 2, 2), (0, 0, 0), "warning", "has less than its buffer"),
+        ((1.2, 2, 2, 1.2), (1, 3, 3, 1), (0.8, 0, 0, 0.8), "warning", "will run out of memory"),
+        ((1, 1.5, 2), (3, 3, 3), (5, 4.5, 4), "accent", "will keep growing"),
+        ((3.6, 2, 2.1), (3, 1.8, 2), (5, 6.6, 6.5), "good", "has what it needs"),
+        ((3.6, 2, 2.1), (3, 1.8, 2), (0.1, 0.2, 0.1), "accent", "will keep growing"),
+        ((1,), (3,), (5,), "accent", "is receiving memory"),
+        ((1,), (3,), (0,), "warning", "is out of memory"),
+    ],
+)
+def test_remark_names_what_holds_the_vm_back(assigned, demand, free, tone, text):
+    vm = dynamic_guest(0)
+    settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
+    vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=int(assigned[0] * GIB))
+    path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in (assigned, demand, free)))
+    remark = MemoryDiagnosis(Cluster(memory_record([vm])), vm, path).remark()
+    assert text in remark.text.replace("\N{NO-BREAK SPACE}", " ")
+    assert remark.rating is Rating(tone)
+    assert len(remark.lines[0].split()) <= 6
+
+
+@pytest.mark.parametrize(
+    ("maximum_gb", "file_room_gb", "named"),
+    [(4, 900, "will reach its maximum"), (512, 2, "no room for its memory file"), (512, 200, "NODE1 is too small")],
+)
+def test_tightest_of_several_limits_is_named(maximum_gb, file_room_gb, named):
+    vm = dynamic_guest(0)
+    settings = MemorySettings(GIB, GIB // 2, maximum_gb * GIB, dynamic=True)
+    vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=GIB)
+    cluster = Cluster(memory_record([vm]))
+    volume = cluster.volumes[vm.disks[0].volume]
+    cluster.put(replace(volume, size_bytes=volume.used_bytes + file_room_gb * GIB))
+    # The forecast ends before the VM has reached any of them.
+    path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in ((1, 1.5, 2), (400, 400, 400), (5, 4.5, 4))))
+    remark = MemoryDiagnosis(cluster, vm, path).remark()
+    assert named in remark.text.replace("\N{NO-BREAK SPACE}", " ")
+    assert (remark.rating, remark.starves) == (Rating.WARNING, True)
+
+
+def test_maximum_above_the_node_is_only_information():
+    vm = dynamic_guest(0)
+    cluster = Cluster(memory_record([vm]))
+    node_bytes = cluster.nodes[vm.owner].memory_bytes
+
+    def told(maximum_bytes):
+        problems = SetMemory(vm.id, replace(vm.memory.settings, maximum_bytes=maximum_bytes)).check(cluster)
+        return [remark.rating for remark in remarks_of(problems, Assessment()) if "all free memory" in remark.text]
+
+    assert told(node_bytes) == []
+    assert told(node_bytes + GIB) == [Rating.IN_PROGRESS]
+
+
+def test_node_with_many_vms_is_full_although_rounding_leaves_some_memory():
+    vms = [dynamic_guest(number) for number in range(40)]
+    settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
+    vm = replace(vms[0], memory=replace(vms[0].memory, settings=settings), assigned_bytes=2 * GIB)
+    path = MemoryPath(*(np.full(3, size * GIB) for size in (2.0, 3.0, 0.02)))
+    assert "is out of memory" in MemoryDiagnosis(Cluster(memory_record(vms)), vm, path).remark().text
+
+
+@pytest.mark.parametrize(
+    ("cut", "doubt"),
+    [
+        ("without the memory of one VM", "these sizes are assumed"),
+        ("without the memory of nodes", "free memory is assumed"),
+        ("without the state of one VM", "may be running"),
+    ],
+)
+def test_remark_on_assumed_memory_is_never_good(cut, doubt, tmp_path):
+    inventory = sound_inventory()
+
+    def doubted():
+        cluster = cluster_of(inventory, tmp_path)
+        doubts = (doubt_on(cluster, vm, is_demand_given=True) for vm in cluster.vms.values())
+        return [(remark.text, remark.rating.value) for remark in doubts if remark]
+
+    assert not doubted()
+    OMISSIONS[cut](inventory)
+    assert {tone for _, tone in doubted()} == {"warning"}
+    assert any(doubt in words for words, _ in doubted())
+
+
+@pytest.mark.parametrize("is_dynamic", [False, True])
+def test_remark_on_an_assumed_demand_is_only_good_once_the_user_has_chosen_one(is_dynamic, tmp_path):
+    inventory = sound_inventory() | {"history": [], "samples": []}
+    cluster = cluster_of(inventory, tmp_path)
+    vm = next(one for one in cluster.vms.values() if one.assigned_bytes and one.memory.settings.dynamic is is_dynamic)
+    assert doubt_on(cluster, vm, is_demand_given=False).rating is Rating.UNKNOWN
+    assert doubt_on(cluster, vm, is_demand_given=True) is None

@@ -1,0 +1,37 @@
+"""Which VMs are proposed to leave a volume, and where they go."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.units import GIB
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.migration.volume_evacuation import MovableVms, propose_relief, spread_moves
+from tests.harness.clusters.space_labs import cluster_with, guest_of
+from tests.harness.engine.storage_labs import VOLUME1, VOLUME2
+
+
+def test_smallest_vm_that_is_enough_and_can_move_is_proposed():
+    paused = replace(guest_of(3, 160), state=VmState.PAUSED)
+    cluster = cluster_with(guest_of(0, 500), guest_of(1, 200), guest_of(2, 100), paused)
+    assert MovableVms(cluster, VOLUME1).propose(150 * GIB, 9) == ([MoveStorage(1, VOLUME2)], 0)
+
+
+def test_proposal_never_fills_another_volume_and_says_what_is_lacking():
+    cluster = cluster_with(guest_of(0, 200), guest_of(1, 100), guest_of(2, 700, VOLUME2))
+    assert MovableVms(cluster, VOLUME1).propose(150 * GIB, 9) == ([MoveStorage(1, VOLUME2)], 50 * GIB)
+
+
+def test_vms_that_only_fit_one_at_a_time_are_refused_together():
+    cluster = cluster_with(guest_of(0, 200), guest_of(1, 200), guest_of(2, 700, VOLUME2))
+    assert spread_moves(cluster, [1], [VOLUME2]) == [MoveStorage(1, VOLUME2)]
+    with pytest.raises(ValueError, match="has 200 GB left for"):
+        spread_moves(cluster, [0, 1], [VOLUME2])
+
+
+@pytest.mark.parametrize(("gigabytes", "proposed"), [(260, 0), (280, 1)], ids=["84 %", "86 %"])
+def test_relief_gives_up_the_margin_but_never_makes_a_volume_nearly_full(gigabytes, proposed):
+    cluster = cluster_with(guest_of(0, gigabytes), guest_of(1, 50), guest_of(2, 600, VOLUME2))
+    assert propose_relief(cluster, VOLUME1, 150 * GIB, 9).moves == [MoveStorage(proposed, VOLUME2)]
