@@ -28,7 +28,6 @@ from hvgui.cluster.values.assumed_marker import marked, with_short_marks
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.features.migration.migrate.sentences import rating_of
-from hvgui.gui.features.migration.migrate.speed import has_assumed_link
 from hvgui.gui.graphs.axes import AxisScale, Clock, Quantity, scale_for
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
@@ -42,6 +41,7 @@ from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended
 from hvgui.gui.graphs.plot import EMPTY_LINE, Drawing, Line, ShadedBand
 from hvgui.gui.graphs.recordings import StallSpan, StreamTrack
 from hvgui.gui.model.labels.clients import connections_lost_text
+from hvgui.gui.model.labels.figures import has_assumed_link
 from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.terms import clock_text
