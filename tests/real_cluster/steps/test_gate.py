@@ -122,6 +122,24 @@ def test_nothing_is_sent_unless_it_is_allowed_by_name(carried):
     assert (carried.gate.allow(carried.session.name), carried.applied, carried.gate.steps) == (False, [], ())
 
 
+def test_permission_to_lose_is_separate_and_ends_with_the_other(carried):
+    gate = carried.gate
+    assert not gate.may_lose
+    for end in (gate.forbid, carried.session.close):
+        gate.allow(carried.session.name, may_lose=True)
+        assert gate.may_lose
+        end()
+        assert not gate.may_lose
+
+
+def test_nothing_is_sent_if_recording_has_stopped_since_the_proposal(carried, monkeypatch):
+    proposal = proposed(carried, "start")
+    monkeypatch.setattr(FollowedSession, "following", replace(carried.session.board.status, recording=None))
+    with pytest.raises(LabError, match="can't be recorded"):
+        carried.send(proposal)
+    assert (carried.applied, carried.gate.steps) == ([], ())
+
+
 def test_changes_end_with_the_session(connect):
     carried = connect(sender := Held())
     proposal = proposed(carried, "start")
@@ -548,6 +566,24 @@ def test_resuming_a_drained_node_warns_unless_the_user_has_drained_it(carried, d
     carried.read(seconds=5)
     remarks = carried.prepare(ResumeNode(0)).step.remarks
     assert any("didn't see you drain HV01" in remark for remark in remarks) is (drained_by != "user")
+
+
+def test_a_drain_that_was_refused_doesnt_make_somebody_elses_the_users_own(connect):
+    carried = connect(sender := Held())
+    step_id = carried.send(carried.prepare(DrainNode(0)))
+    carried.simulated.apply(DrainNode(0))
+    carried.read(seconds=1)
+    sender.waiting[step_id](ScriptResult(ScriptEnd.REFUSED))
+    assert "you didn't start" in carried.prepare(ResumeNode(0)).step.remarks[0]
+
+
+def test_a_drain_that_ends_before_the_next_reading_is_the_users_own(connect):
+    vms = tuple(replace(vm, owner=1) if vm.owner == 0 else vm for vm in RECORD.vms)
+    carried = connect(simulated=SimulatedCluster(replace(RECORD, vms=vms)))
+    carried.send(carried.prepare(DrainNode(0)))
+    carried.read()
+    assert carried.gate.steps[0].state is RealStepState.DONE
+    assert carried.prepare(ResumeNode(0)).step.remarks == ()
 
 
 @pytest.mark.parametrize(

@@ -346,7 +346,7 @@ INTERRUPTIONS = {
 }
 
 
-@pytest.mark.quick_cases("none", "read only")
+@pytest.mark.quick_cases("none", "read only", "colleague")
 @pytest.mark.parametrize("interruption", INTERRUPTIONS)
 def test_shut_down_and_change_only_goes_on_while_all_is_as_confirmed(begin, interruption):
     trial = begin(Kind.SHUT_DOWN)
