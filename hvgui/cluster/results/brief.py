@@ -148,6 +148,19 @@ def extended(brief: Brief, remarks: Iterable[Remark] = (), details: Iterable[Det
     return replace(brief, remarks=tuple(remark for remark in all_remarks if remark.text != brief.sentence))
 
 
+def add_lasting_warnings(result: Brief, warnings: Iterable[Remark]) -> Brief:
+    """Return the result of a finished job with the warnings that outlast it.
+
+    What was achieved stays the headline. The worst warning gives the color, and begins the second line.
+    """
+    remarks = _worst_first((*result.remarks, *warnings))
+    if not remarks or not remarks[0].rating.is_trouble or remarks[0].rating.rank <= result.rating.rank:
+        return extended(replace(result, remarks=remarks))
+    worst, *others = remarks
+    outcome = f"{worst.text} {result.outcome}".strip()
+    return replace(result, rating=worst.rating, code=worst.code, outcome=outcome, remarks=tuple(others))
+
+
 def judged(brief: Brief, verdict: Remark) -> Brief:
     """Return the answer with the rating of a verdict that is shown elsewhere too, so that both have the same color.
 

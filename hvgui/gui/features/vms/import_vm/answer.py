@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of, extended, rests_on
+from hvgui.cluster.results.brief import Brief, Figure, Remark, add_lasting_warnings, brief_of, extended, rests_on
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
@@ -249,7 +249,7 @@ def _when_done(job: ImportJob) -> Brief:
     else:
         sentence = tr("Added {vms} to {nodes}", vms=vms, nodes=nodes)
     figures = (*_as_minimums(job, [whole_time(seconds_of(tasks) or 0.0)]), *_sizes(job))
-    answer = brief_of(sentence, Rating.GOOD, job.lasting_warnings(), figures=figures)
+    answer = add_lasting_warnings(Brief(sentence, Rating.GOOD, figures=figures), job.lasting_warnings())
     return replace(answer, outcome=answer.outcome or _new_identity(job) or _where_files_go(job))
 
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import ImportOrigin, Operation, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
+from hvgui.cluster.results.brief import Brief, Detail, Remark, add_lasting_warnings
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
@@ -292,7 +292,7 @@ class ImportJob(Job[ImportDraft]):
     def status(self) -> Brief | None:
         status = super().status()
         if status is not None and self.phase is JobPhase.DONE:
-            return extended(status, self.lasting_warnings())
+            return add_lasting_warnings(status, self.lasting_warnings())
         return status
 
     def on_undo(self) -> None:
