@@ -13,8 +13,21 @@ from dev_setup.console import ROOT, print_heading, print_status
 from dev_setup.environment import Environment
 
 SYSTEM_MODULES = (
-    *("builtins", "ctypes", "errno", "fcntl", "locale", "mmap", "msvcrt", "multiprocessing", "ntpath", "os"),
-    *("pathlib", "shutil", "signal", "socket", "stat", "subprocess", "sys", "tempfile", "time", "urllib"),
+    *("builtins", "ctypes", "errno", "faulthandler", "fcntl", "locale", "mmap", "msvcrt", "multiprocessing"),
+    *(
+        "ntpath",
+        "os",
+        "pathlib",
+        "shutil",
+        "signal",
+        "socket",
+        "stat",
+        "subprocess",
+        "sys",
+        "tempfile",
+        "time",
+        "urllib",
+    ),
     *("winreg", "zipfile"),
 )
 """The standard modules that hvgui uses and whose types differ between systems. A test keeps the list complete."""

@@ -101,7 +101,7 @@ def _forecast(request: Request, lab: Lab) -> Iterator[Shown]:
     if brief is None:
         return
     # A correction changes nothing real, so its color is only about the lab.
-    if not type(request).__module__.endswith(".corrections"):
+    if ".correct_" not in type(request).__module__:
         yield Shown(f"{place} (color)", brief.rating.name, is_color=True)
     for line in brief.text.splitlines():
         # What to do about an unknown follows it in the same line.

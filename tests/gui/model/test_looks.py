@@ -25,7 +25,7 @@ from tests.harness.window.every_dialog import every_object
 
 _GUI = Path(hvgui.gui.__file__).parent
 _LOOKS = "hvgui.gui.model.looks."
-_PUBLIC = {f"{_LOOKS}any_object", f"{_LOOKS}look", f"{_LOOKS}starving"}
+_PUBLIC = {f"{_LOOKS}any_object", f"{_LOOKS}look", f"{_LOOKS}memory_shortage"}
 _OBJECT_ICONS = {
     *("server", "server-2", "server-off", "server-bolt", "filled-player-play", "filled-player-pause"),
     *("stack-2", "database", "device-sd-card", "network", "switch", "plug-connected", "plug-off"),
