@@ -7,7 +7,7 @@ from itertools import islice
 from msgspec.structs import replace
 from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QKeyEvent, QResizeEvent
-from PySide6.QtWidgets import QCheckBox, QWidget
+from PySide6.QtWidgets import QCheckBox, QToolTip, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief
@@ -410,7 +410,9 @@ class MigrateDialog(JobDialog[MigrateJob]):
         self.close_experiment()
         self.bridge.submit_all(requests_to_set(cluster, route, conditions))
         self.fill_form(request)
-        self.context.window.show_message(tr("The lab now has the conditions that you tried. Undo takes them back."))
+        # A notice in the main window would lie behind this dialog.
+        confirmation = tr("The lab now has these conditions. Undo takes them back.")
+        QToolTip.showText(self.buttons.mapToGlobal(self.buttons.rect().center()), confirmation, self)
 
     def redraw(self) -> None:
         """The experiment follows the draft, and makes way for the form if that has something else to say."""
