@@ -179,5 +179,6 @@ def _written_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]
             state=entry.text("State"),
             part=entry.text("Part"),
             amount=entry.size("Amount") or 0,
+            usual_amount=entry.size("UsualAmount") or 0,
             part_kind=entry.text("PartKind"),
         )

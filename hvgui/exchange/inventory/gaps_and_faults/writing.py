@@ -76,6 +76,8 @@ def _fault_entry(cluster: Cluster, fault: ReportedFault) -> Value:
         "Part": fault.part,
         "Amount": fault.amount,
     }
+    if fault.usual_amount:
+        entry["UsualAmount"] = fault.usual_amount
     if fault.part_kind:
         entry["PartKind"] = fault.part_kind
     return entry

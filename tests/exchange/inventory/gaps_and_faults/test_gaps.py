@@ -7,11 +7,19 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from msgspec.structs import replace
+from msgspec.structs import fields, replace
 
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, FactGaps, GapCause, Question, Topic
+from hvgui.cluster.records.gaps import (
+    QUESTIONS_OF_CLUSTER,
+    BadState,
+    FactGaps,
+    GapCause,
+    Question,
+    ReportedFault,
+    Topic,
+)
 from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE
@@ -227,6 +235,17 @@ def test_gaps_and_faults_survive_writing_and_anonymizing(is_written: bool, tmp_p
         assert len(told(copy)) > 5
         assert set(told(copy)) == set(told(cluster))
         assert open_faults(copy) == open_faults(cluster) != ()
+
+
+def test_every_field_of_a_fault_survives_writing(tmp_path: Path) -> None:
+    cluster = cluster_of(sound_inventory(), tmp_path)
+    fault = ReportedFault(BadState.SAN_PATHS_LOST, "HV1", VmId(0), "Degraded", "6001", 1, 4, "node")
+    assert all(getattr(fault, field.name) != field.default for field in fields(fault)), "Give a new field a value."
+    record = cluster.record()
+
+    written = inventory_of(replace(record, gaps=replace(record.gaps, faults=(fault,))))
+
+    assert fault in open_faults(cluster_of(written, tmp_path))
 
 
 def test_anonymizing_keeps_the_questions_of_every_failed_query(tmp_path: Path) -> None:
