@@ -77,16 +77,23 @@ def _lacks_witness(cluster: Cluster) -> bool:
     if model.needs_disk:
         has_none = witness_lun(cluster) is None
     elif model is QuorumModel.NODE_AND_SHARE:
-        has_none = not cluster.quorum.witness_share and not _has_made_up_share(cluster)
+        has_none = _lacks_share(cluster)
     else:
         has_none = model is QuorumModel.NODE_MAJORITY
     is_dynamic = cluster.profile.failures.dynamic_witness
     return has_none and recommended_model(len(members(cluster)), has_disk=False, dynamic_witness=is_dynamic).has_witness
 
 
-def _has_made_up_share(cluster: Cluster) -> bool:
-    """A made-up lab that leaves the model to hvgui gets a file share as its witness. No real cluster can differ."""
-    return cluster.quorum.model is None and source_of(cluster, Topic.QUORUM) is Source.ENTERED
+def _lacks_share(cluster: Cluster) -> bool:
+    """Return whether a cluster whose model has a file share witness lacks that share, or may lack it."""
+    if cluster.quorum.witness_share:
+        return False
+    is_made_up = source_of(cluster, Topic.QUORUM) is Source.ENTERED
+    if cluster.quorum.model is None:
+        # hvgui has chosen the model, and only a real cluster can differ from that.
+        return not is_made_up
+    # A real cluster has the witness that was read, even if its path wasn't.
+    return is_made_up
 
 
 def cluster_stops_text(cluster: Cluster, stopping: Sequence[Node]) -> str:

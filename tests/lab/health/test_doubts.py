@@ -123,6 +123,21 @@ def test_a_witness_that_the_inventory_does_not_mention_is_called_assumed(read: R
     assert "The quorum model isn't specified" in str(import_inventory(tmp_path / "spoiled.json").findings)
 
 
+@pytest.mark.parametrize("state", ["Online", "Failed"])
+def test_a_witness_is_not_called_missing_because_a_property_was_not_read(read: Read, state: str) -> None:
+    def kinds(without: str) -> set[str]:
+        def forget(content: Json) -> None:
+            content["quorum"]["State"] = state
+            content["quorum"].pop(without, None)
+
+        return {finding.kind for finding in first_look(read(forget)).findings if not finding.is_gap}
+
+    fully_read = kinds(without="")
+    assert bool(fully_read) is (state == "Failed")
+    for name in json.loads(SOUND.read_text(encoding="utf-8"))["quorum"]:
+        assert kinds(without=name) <= fully_read, name
+
+
 def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> None:
     def enlarge(content: Json) -> None:
         vm = content["vms"][SQL1]
