@@ -3,8 +3,8 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hvgui.cluster.results.brief import Brief, Figure, Remark, brief_of, extended, judged
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.brief import Brief, Figure, Remark, add_lasting_warnings, brief_of, extended, judged
+from hvgui.cluster.results.rating import Rating, worst_rating
 
 RATINGS = st.sampled_from(Rating)
 
@@ -30,6 +30,15 @@ def test_friendly_sentence_never_takes_the_color_of_a_worse_verdict(rating, othe
     assert brief.rating is rating
     assert Remark(rating, brief.sentence, brief.code) in (Remark(Rating.GOOD, "It runs."), verdict, *remarks)
     assert "It runs." in brief.summary
+
+
+@given(st.lists(st.sampled_from((Rating.WARNING, Rating.BAD)), max_size=4))
+def test_result_stays_the_headline_and_takes_the_color_of_its_worst_lasting_warning(ratings):
+    warnings = remarks_with(ratings, "Warning")
+    brief = add_lasting_warnings(Brief("It was imported.", Rating.GOOD), warnings)
+    assert brief.sentence == "It was imported."
+    assert brief.rating is worst_rating(Rating.GOOD, *ratings)
+    assert sorted(brief.text.splitlines()[1:]) == [warning.text for warning in warnings]
 
 
 def test_displaced_warning_keeps_its_color():

@@ -7,7 +7,7 @@ import random
 import numpy as np
 import pytest
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QApplication
+from PySide6.QtWidgets import QApplication, QToolTip
 
 from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.records.tasks import Guess
@@ -87,6 +87,8 @@ def test_slower_network_is_noticed_and_only_reaches_the_lab_as_one_step(qtbot, f
     assert {row[0] for row in view.graphs.passes.table().rows} == {tried.name, real.name}
 
     user.presses("Use in this lab")
+    assert "Undo" in QToolTip.text()
+    QToolTip.hideText()
     user.until(lambda: user.vm("FILE01") != before[1])
     assert speeds(user).count(2.5 * GIGABIT) == len(user.cluster.nodes)
     assert dialog.page.isVisible()
@@ -245,3 +247,19 @@ def test_followed_cluster_can_be_tried_while_its_readings_arrive(qtbot, follow) 
     assert view.use.isHidden()
     assert view.clients.isHidden()
     assert not followed.applied
+
+
+@pytest.mark.thorough
+def test_experiment_says_as_the_form_does_that_the_target_does_not_answer(qtbot, follow) -> None:
+    followed = follow(sample("article-lab"))
+    user = Newcomer(qtbot, followed.app)
+    dialog, view = open_experiment(user, "FS01")
+    target = user.cluster.nodes[view.experiment.route.migration.to].name
+    silence = f"{target} doesn't answer"
+    assert silence not in view.answer.brief.text
+
+    followed.source.simulated.silence(target)
+    followed.read(15)
+
+    user.until(lambda: silence in view.answer.brief.text)
+    assert silence in dialog.brief().text
