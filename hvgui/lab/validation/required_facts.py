@@ -209,6 +209,7 @@ FROM_ASSUMPTION: dict[str, Bases] = {
     **dict.fromkeys(("single-node", "one-owner", "on-impossible-owner", "volume-impaired"), NODES),
     **dict.fromkeys(("beyond-limits", "no-slat"), RELEASE),
     "needless-witness": (*_VOTERS, *RELEASE),
+    "migration-network": NETWORKS,
     "no-disks": DISKS,
     "volume-full": VOLUME_SIZES,
     "local-disk": (*VM_DISKS, read(Topic.CLUSTER_DISKS, Topic.ROLES)),

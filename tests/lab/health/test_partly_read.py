@@ -11,12 +11,26 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.results.severity import HealthSeverity
-from hvgui.lab.health.check import findings_of
+from hvgui.lab.health.check import findings_of, first_look
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.only_in_lab import only_in_lab
 from hvgui.requests.health.report import HealthFinding, HealthFix
 from tests.harness.clusters.changed_clusters import NODE2, change_nodes
 from tests.harness.inventories.barely_read import GB, barely_read, barely_read_record
+from tests.harness.inventories.collected_inventories import Json, cluster_of, sound_inventory
+from tests.harness.inventories.less_knowledge import with_less_knowledge
+
+_LEVEL_OF_2019 = 10
+
+
+def _sound_of_2019() -> Json:
+    """The nodes run 2019. Under a newer cluster, they couldn't run a VM whose version wasn't read."""
+    inventory = sound_inventory()
+    inventory["cluster"]["ClusterFunctionalLevel"] = _LEVEL_OF_2019
+    return inventory
+
+
+CUTS = dict(with_less_knowledge(_sound_of_2019()))
 
 
 def _sentences(cluster: Cluster) -> str:
@@ -58,3 +72,19 @@ def test_finding_that_a_worse_one_has_replaced_is_not_gone(
     real = HealthFinding("overload:memory", severity, "", "", (), HealthFix(""))
     in_lab = replace(real, key=key_in_lab, severity=HealthSeverity.CRITICAL)
     assert bool(only_in_lab(lab, [in_lab], [real])) == is_gone
+
+
+def _keys_of_faults(inventory: Json, folder: Path) -> set[str]:
+    findings = first_look(cluster_of(inventory, folder)).findings
+    return {finding.key for finding in findings if not finding.is_gap}
+
+
+@pytest.fixture(scope="module")
+def known_faults(tmp_path_factory: pytest.TempPathFactory) -> set[str]:
+    return _keys_of_faults(_sound_of_2019(), tmp_path_factory.mktemp("whole"))
+
+
+@pytest.mark.quick_cases("Get-ClusterNetwork")
+@pytest.mark.parametrize("cut", CUTS)
+def test_less_knowledge_makes_up_no_fault(cut: str, known_faults: set[str], tmp_path: Path) -> None:
+    assert _keys_of_faults(CUTS[cut], tmp_path) <= known_faults
