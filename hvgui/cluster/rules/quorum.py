@@ -330,6 +330,11 @@ def has_lost_witness(cluster: Cluster) -> bool:
     return bool(up) and model_of(cluster).has_witness and not any(reaches_witness(cluster, node) for node in up)
 
 
+def awaits_witness_retry(cluster: Cluster) -> bool:
+    """Return whether a witness that had failed can be accessed again, but the cluster hasn't tried it yet."""
+    return cluster.quorum.witness_failed_ns is not None and not has_lost_witness(cluster)
+
+
 def witness_lun(cluster: Cluster) -> LunId | None:
     """Return the disk witness, or the LUN that would become one."""
     chosen = cluster.quorum.witness_lun

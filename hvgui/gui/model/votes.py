@@ -16,6 +16,7 @@ from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause, gap_remedy
 from hvgui.cluster.rules.network.connectivity import is_alive
 from hvgui.cluster.rules.quorum import (
     QuorumStatus,
+    awaits_witness_retry,
     has_lost_witness,
     is_share_served,
     knows_configuration,
@@ -169,7 +170,7 @@ def _witness_ballot(cluster: Cluster, status: QuorumStatus) -> Ballot:
     votes = cluster.quorum.witness_votes or status.model is QuorumModel.DISK_ONLY
     vote_text = _vote_text(votes, status.has_witness)
     if not votes and status.has_witness:
-        vote_text = tr("no vote needed now")
+        vote_text = tr("no vote until a retry" if awaits_witness_retry(cluster) else "no vote needed now")
     counts = votes and status.has_witness
     rating = Rating.GOOD if status.has_witness else Rating.BAD
     if status.model.needs_disk:

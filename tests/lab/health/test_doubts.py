@@ -13,11 +13,15 @@ from msgspec.structs import replace
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
 from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder
 from hvgui.lab.health.check import check_health, first_look, validate
 from hvgui.lab.health.trial import try_fix
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress
+from hvgui.requests.failover.quorum import RestoreWitnessShare
 from hvgui.requests.health.report import PATCH_NIGHT, HealthReport
 
 Json = dict[str, Any]
@@ -136,6 +140,27 @@ def test_a_witness_is_not_called_missing_because_a_property_was_not_read(read: R
     assert bool(fully_read) is (state == "Failed")
     for name in json.loads(SOUND.read_text(encoding="utf-8"))["quorum"]:
         assert kinds(without=name) <= fully_read, name
+
+
+def test_a_restored_witness_is_waited_for_instead_of_being_restored_again(read: Read) -> None:
+    def fail_witness_of_two_nodes(content: Json) -> None:
+        content["quorum"]["State"] = "Failed"
+        for node in content["nodes"][2:]:
+            node["NodeWeight"] = node["DynamicWeight"] = 0
+
+    def fixes() -> list[str]:
+        return [finding.fix.advice for finding in first_look(world.cluster).findings if finding.kind == "no-spare-vote"]
+
+    world = new_world(read(fail_witness_of_two_nodes).record(), 0)
+    (advice,) = fixes()
+    assert advice.startswith("Restore the witness")
+
+    assert run.apply(world, RestoreWitnessShare(), Recorder()).accepted
+    (advice,) = fixes()
+    assert advice.endswith("can take 15 min.")
+
+    run.advance_to(world, world.now_ns + 16 * 60 * NANOSECONDS, Recorder())
+    assert fixes() == []
 
 
 def test_a_vm_that_stays_offline_itself_fits_on_no_other_node(read: Read) -> None:

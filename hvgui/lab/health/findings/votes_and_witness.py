@@ -13,12 +13,14 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.quorum import (
+    awaits_witness_retry,
     is_witness_on_any_node,
     members,
     quorum_status,
     witness_lun,
     witness_node,
 )
+from hvgui.cluster.values.units import format_seconds
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.findings.parts import CRITICAL, of_cluster, offered
@@ -43,7 +45,6 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         fix = finding.fix if finding.is_gap else witness_fix(cluster)
         yield replace(finding, fix=fix, vms_affected=running)
     elif stopping and evidence.without_quorum != [witness_node(cluster)]:
-        fix = HealthFix("Restore the witness, keep it outside the nodes, and give every node a vote.")
         title = "The cluster has no vote to spare"
         yield HealthFinding(
             "no-spare-vote",
@@ -51,7 +52,7 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             title,
             cluster_stops_text(cluster, stopping),
             (of_cluster(cluster),),
-            fix,
+            _spare_vote_fix(cluster),
             Urgency.ON_FAILURE,
             running,
             explains=("witness-down", "witness-inaccessible", "witness-disk-inaccessible", "disk-only-quorum"),
@@ -60,6 +61,13 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         yield replace(witness_on_any_node(cluster), vms_affected=running)
     elif finding := witness_inside(cluster, evidence.without_quorum):
         yield replace(finding, vms_affected=running)
+
+
+def _spare_vote_fix(cluster: Cluster) -> HealthFix:
+    if awaits_witness_retry(cluster):
+        interval = format_seconds(cluster.profile.failures.witness_retry_seconds)
+        return HealthFix(f"Wait until the cluster tries the restored witness again, which can take {interval}.")
+    return HealthFix("Restore the witness, keep it outside the nodes, and give every node a vote.")
 
 
 def witness_fix(cluster: Cluster) -> HealthFix:

@@ -139,6 +139,13 @@ def test_a_share_whose_server_is_down() -> None:
     assert (ballot.name, ballot.state, ballot.counts) == ("\\\\files\\witness", "Server unavailable", False)
 
 
+@pytest.mark.parametrize(("failed_ns", "text"), [(None, "no vote needed now"), (0, "no vote until a retry")])
+def test_a_witness_without_a_vote_says_why(failed_ns: int | None, text: str) -> None:
+    settings = QuorumSettings(QuorumModel.NODE_AND_CLOUD, witness_votes=False, witness_failed_ns=failed_ns)
+    cluster = _cluster(small_record(nodes=3), quorum=settings)
+    assert count_votes(cluster, quorum_status(cluster)).ballots[-1].vote_text == text
+
+
 @pytest.mark.parametrize(
     ("nodes", "recommended", "losses"),
     [
