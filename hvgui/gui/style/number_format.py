@@ -38,8 +38,12 @@ def normalize_number(typed: str, *, is_whole: bool = False) -> str:
 
     `is_whole`: the field takes no decimals, so a mark can only separate thousands.
     """
-    normalize = _normalize_whole if is_whole else _normalize_decimal
-    return _NUMBER.sub(lambda match: normalize(match[0]), typed, count=1)
+    match = _NUMBER.search(typed)
+    if match is None:
+        return typed
+    unit = typed[match.end() :]
+    number = _normalize_whole(match[0]) if is_whole else _normalize_decimal(match[0], unit)
+    return f"{typed[: match.start()]}{number}{unit}"
 
 
 def localize_number(english: str) -> str:
@@ -84,17 +88,17 @@ def _normalize_whole(number: str) -> str:
     return number.replace(grouped["separator"], "")
 
 
-def _normalize_decimal(number: str) -> str:
+def _normalize_decimal(number: str, unit: str) -> str:
     if number.isdecimal():
         return number
     if parts := _ONE_MARK.fullmatch(number):
-        return _normalize_one_mark(parts["whole"] or "0", parts["mark"], parts["decimals"])
+        return _normalize_one_mark(parts["whole"] or "0", parts["mark"], parts["decimals"], unit)
     if grouped := _GROUPED.fullmatch(number):
         return _join(grouped["whole"].replace(grouped["separator"], ""), grouped["decimals"] or "")
     raise UnclearNumberError(tr("Can't read '{number}'. Enter it without thousands separators.", number=number))
 
 
-def _normalize_one_mark(whole: str, mark: str, decimals: str) -> str:
+def _normalize_one_mark(whole: str, mark: str, decimals: str, unit: str) -> str:
     number = f"{whole}{mark}{decimals}"
     may_be_thousands = _THOUSANDS_OR_DECIMALS.fullmatch(number) is not None
     if _has_decimal_comma():
@@ -105,9 +109,11 @@ def _normalize_one_mark(whole: str, mark: str, decimals: str) -> str:
         # `1,0240` may be `1,024` with one more digit.
         is_ambiguous = mark == "," and whole != "0" and len(decimals) >= _GROUP_DIGITS
     if is_ambiguous:
-        small = localize_number(_join(whole, decimals.rstrip("0")))
+        # Without the unit that was typed, the field would take its own.
+        large = f"{whole}{decimals}{unit}".rstrip()
+        small = localize_number(_join(whole, decimals.rstrip("0")) + unit).rstrip()
         raise UnclearNumberError(
-            tr("'{number}' is ambiguous. Enter {large} or {small}.", number=number, large=whole + decimals, small=small)
+            tr("'{number}' is ambiguous. Enter {large} or {small}.", number=number, large=large, small=small)
         )
     return _join(whole, decimals)
 

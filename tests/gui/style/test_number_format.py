@@ -12,7 +12,7 @@ from PySide6.QtWidgets import QDialog, QPushButton, QToolTip
 from pytestqt.qtbot import QtBot
 
 from hvgui import gui
-from hvgui.cluster.values.units import GIB, TIB, parse_bytes
+from hvgui.cluster.values.units import GIB, MIB, TIB, parse_bytes
 from hvgui.gui.style.number_format import UnclearNumberError, localize_number, normalize_number
 from hvgui.gui.widgets.forms.fields import decimal, number
 from hvgui.gui.widgets.forms.quantity_field import SIZE, QuantityField
@@ -64,6 +64,14 @@ def test_every_shown_number_reads_back_the_same() -> None:
         for decimals in range(5):
             shown = localize_number(f"{value:,.{decimals}f}")
             assert float(normalize_number(shown)) == round(value, decimals), shown
+
+
+def test_advice_on_an_ambiguous_size_can_be_typed_as_it_stands(has_comma: bool) -> None:
+    with pytest.raises(UnclearNumberError) as refusal:
+        normalize_number("1,250 MB" if has_comma else "1,2500 MB")
+    advice = re.search(r"Enter (.+) or (.+)\.$", str(refusal.value))
+    large, small = (parse_bytes(normalize_number(text)) for text in advice.groups())
+    assert (large, small) == ((1250 if has_comma else 12500) * MIB, 1.25 * MIB)
 
 
 def test_size_field_takes_a_comma_but_files_and_flags_do_not(qtbot: QtBot, has_comma: bool) -> None:
