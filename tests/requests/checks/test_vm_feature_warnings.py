@@ -54,6 +54,8 @@ TABLE: dict[str, dict[str, str]] = {
     **{f"{service} {state}": {} for service in ("KEY_EXCHANGE", "HEARTBEAT") for state in ("off", "silent")},
     "guest hangs": {
         "no-heartbeat": "shut-down restart add-memory add-disk production production-only",
+        # Health's finding. The checkpoint works, but the memory that it keeps is that of a guest that hangs.
+        "real-fault": "standard",
         "may-not-shut-down": f"{STOPPING} set-stopping",
     },
     "old version": {
