@@ -15,6 +15,8 @@ from tests.harness.request_cases.migration_cases import CASES, ELM, ERP, WEB
 from tests.harness.window.migrate_dialog import open_migrate_dialog
 
 RATINGS = {"refused": Rating.BAD, "warned": Rating.WARNING}
+LOSES_NETWORK = "M6"
+"""The check only warns of the target's private switch, but the forecast shows that the VM stays cut off."""
 
 
 @pytest.mark.quick_cases("M9")
@@ -32,6 +34,9 @@ def test_dialog_tells_the_condition(name, qtbot, furnished, tmp_path):
         links = (detail for detail in answer.brief.details if detail.link == WHAT_WAS_CHECKED)
         return any(case.words in line for detail in links for line in detail.lines)
 
+    # The forecast can make the answer worse than the checks alone.
+    qtbot.waitUntil(lambda: not dialog.job.draft.is_checking and not dialog.job.forecast.is_coming)
+    dialog.redraw()
     qtbot.waitUntil(is_listed)
     told = " ".join((answer.brief.sentence, *(remark.text for remark in answer.brief.remarks)))
     assert dialog.refusal.isVisible() == (name in ("M1", "M2"))
@@ -39,5 +44,5 @@ def test_dialog_tells_the_condition(name, qtbot, furnished, tmp_path):
         (told,) = next(detail.lines for detail in answer.brief.details if detail.link == WHY)
     assert (case.words in told) == (case.outcome in RATINGS)
     if case.outcome in RATINGS and not case.is_busy:  # The dialog queues a migration that has to wait.
-        assert answer.brief.rating is RATINGS[case.outcome]
+        assert answer.brief.rating is (Rating.BAD if name == LOSES_NETWORK else RATINGS[case.outcome])
     dialog.close()
