@@ -255,7 +255,7 @@ def test_experiment_says_as_the_form_does_that_the_target_does_not_answer(qtbot,
     user = Newcomer(qtbot, followed.app)
     dialog, view = open_experiment(user, "FS01")
     target = user.cluster.nodes[view.experiment.route.migration.to].name
-    silence = f"{target} doesn't answer"
+    silence = f"{target} doesn't answer, so nothing is measured there"
     assert silence not in view.answer.brief.text
 
     followed.source.simulated.silence(target)
