@@ -198,7 +198,7 @@ STOPS = """
 import sys
 from hvgui.cli import main
 from hvgui.lab.batch.unattended import UnattendedLab as Unattended
-from hvgui.lab.file import drafts
+from hvgui.lab.file import temporary_files
 
 moment, words = sys.argv[1], sys.argv[2:]
 ask, wait_for = Unattended.ask, Unattended.wait_for
@@ -222,7 +222,7 @@ def waiting(lab, tasks, watch):
         watch(cluster)
     done = wait_for(lab, tasks, watching)
     if moment == "written":
-        drafts.sync_file = lambda _: stop()
+        temporary_files.sync_file = lambda _: stop()
     return done
 
 Unattended.ask, Unattended.wait_for = asking, waiting
