@@ -199,6 +199,8 @@ class Topic(enum.Enum):
     PRIORITIES = "priorities"
     NETWORK_STATES = "network states"
     """Whether the networks and their links are up. Before 0.8, and if its query fails, `NETWORKS` stands for it."""
+    ADAPTER_CONNECTIONS = "adapter connections"
+    """Whether the adapters of a running VM are connected to their switches. `VM_ADAPTERS` has their settings."""
 
 
 class GapCause(enum.Enum):

@@ -103,7 +103,7 @@ def _vm(number: int, name: str, node: str, memory_gib: int) -> Json:
         "DvdDrives": [],
         "Checkpoints": [],
         "HardDrives": [disk_entry(rf"{VOLUME}\{name}\{name}.vhdx")],
-        "NetworkAdapters": [{"Name": "Network Adapter", "SwitchName": "LAN"}],
+        "NetworkAdapters": [{"Name": "Network Adapter", "SwitchName": "LAN", "Connected": True}],
     }
 
 

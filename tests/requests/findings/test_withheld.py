@@ -95,7 +95,6 @@ SETTLED = {
     "vms.Version": "a VM that runs is supported by its release, and one that is off has a test of its own",
     "vms.MemoryStartup": "a running VM with static memory has what it started with",
     "hosts.Restart.RebootRequired": "it stands for a registry key that only exists while an update waits",
-    "vms.NetworkAdapters.Connected": "the adapter's switch was read, and one that has a switch is connected to it",
 }
 """Why the absence of a fact may go unmentioned here, beyond what the table of properties says."""
 OF_RUNNING_VMS = {"vms-there", "boot-disk", "switch-in-use"}

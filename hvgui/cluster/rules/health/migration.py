@@ -138,7 +138,7 @@ CHECKS = (
                 ),
             ),
         ),
-        (Topic.VM_ADAPTERS,),
+        (Topic.VM_ADAPTERS, Topic.ADAPTER_CONNECTIONS),
         validate=None,
         endangers=START_OR_LEAVE,
         code="real-fault",

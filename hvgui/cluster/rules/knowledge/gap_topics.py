@@ -148,6 +148,7 @@ TOPICS: dict[Topic, TopicRules] = {
     Topic.ROLE_STATES: TopicRules(_VMS, _MOVES, "the state of the role"),
     Topic.PRIORITIES: TopicRules(_VMS, _MOVES, "the priority"),
     Topic.NETWORK_STATES: TopicRules(_CLUSTER, _MOVES, "the state of the cluster networks"),
+    Topic.ADAPTER_CONNECTIONS: TopicRules(_VMS, (), "the network connections"),
 }
 """The failure of a node asks several questions: failover, quorum and storage."""
 

@@ -104,7 +104,7 @@ OPTIONAL_PROPERTIES = {
 """The properties that give a setting. One of them is enough."""
 _ONLY_WRITTEN_IF_SET = (
     *("resources.DefaultMoveType", "vms.AssignedDevices", "vms.GpuPartitions", "vms.CheckpointType"),
-    *("vms.ReplicationMode", "vms.Checkpoints", "vms.HardDrives.Path"),
+    *("vms.ReplicationMode", "vms.Checkpoints", "vms.HardDrives.Path", "vms.NetworkAdapters.Connected"),
 )
 """What hvgui leaves out of an inventory unless it's set. The section `gaps` says what its lab hadn't read."""
 _COLLECTOR = "Collect-HvguiInventory.ps1"
@@ -397,6 +397,8 @@ class _GapSearch:
         vms = self._cluster.vms
         if path == "vms.Heartbeat":
             return [vm for vm in self._entries["vms"] if vms[VmId(vm)].is_running]
+        if path == "vms.NetworkAdapters.Connected":
+            return [vm for vm in self._entries["vms"] if _runs_on_a_switch(vms[VmId(vm)])]
         if path == "vms.TpmEnabled":
             return [
                 vm
@@ -725,3 +727,8 @@ def _scope_in(section: str, numbers: Sequence[int]) -> _Scope:
     if section == "sharedVolumes":
         return _Scope(volumes=numbers)
     return _Scope(vms=numbers)
+
+
+def _runs_on_a_switch(vm: VirtualMachine) -> bool:
+    """Return whether a VM runs with an adapter that has a switch. No other adapter is expected to be connected."""
+    return vm.is_running and any(adapter.switch is not None for adapter in vm.adapters)

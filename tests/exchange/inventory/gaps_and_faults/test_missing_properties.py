@@ -41,6 +41,8 @@ def complete() -> Json:
         vm.update(CheckpointType="Production", Heartbeat="OkApplicationsHealthy")
         for drive in vm["HardDrives"]:
             drive["SupportPersistentReservations"] = False
+        for adapter in vm["NetworkAdapters"]:
+            adapter["Connected"] = True
     inventory["vms"][0]["DvdDrives"] = [{"Path": None}]
     for resource in inventory["resources"]:
         resource.update(DefaultMoveType=4_294_967_295, State="Online")
@@ -157,3 +159,19 @@ def test_disk_without_a_path_is_not_said_to_bind_its_vm(tmp_path: Path) -> None:
     del inventory["vms"][0]["HardDrives"][0]["Path"]
     cluster = cluster_of(inventory, tmp_path)
     assert {problem.code for problem in DrainNode(cluster.vms[VmId(0)].owner).check(cluster)} == {"not-read"}
+
+
+@pytest.mark.parametrize(
+    ("of_vm", "of_adapter", "is_gap"),
+    [({}, {}, True), ({"State": "Off"}, {}, False), ({}, {"SwitchName": None}, False)],
+    ids=["running", "off", "without a switch"],
+)
+def test_unread_connection_is_a_gap_only_where_it_could_be_a_fault(of_vm, of_adapter, is_gap, tmp_path) -> None:
+    inventory = complete()
+    vm = inventory["vms"][0]
+    vm.update(of_vm)
+    adapter = vm["NetworkAdapters"][0]
+    adapter.update(of_adapter)
+    del adapter["Connected"]
+    topics = [topic for topic, _, _ in gaps_of(inventory, tmp_path)]
+    assert (Topic.ADAPTER_CONNECTIONS in topics) == is_gap
