@@ -157,7 +157,7 @@ def test_a_restored_witness_is_waited_for_instead_of_being_restored_again(read: 
 
     assert run.apply(world, RestoreWitnessShare(), Recorder()).accepted
     (advice,) = fixes()
-    assert advice.endswith("can take 15 min.")
+    assert advice.endswith("estimated to take up to 15 min.")
 
     run.advance_to(world, world.now_ns + 16 * 60 * NANOSECONDS, Recorder())
     assert fixes() == []

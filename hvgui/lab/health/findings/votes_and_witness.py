@@ -66,7 +66,8 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 def _spare_vote_fix(cluster: Cluster) -> HealthFix:
     if awaits_witness_retry(cluster):
         interval = format_seconds(cluster.profile.failures.witness_retry_seconds)
-        return HealthFix(f"Wait until the cluster tries the restored witness again, which can take {interval}.")
+        advice = f"Wait until the cluster tries the restored witness again. That is estimated to take up to {interval}."
+        return HealthFix(advice)
     return HealthFix("Restore the witness, keep it outside the nodes, and give every node a vote.")
 
 
