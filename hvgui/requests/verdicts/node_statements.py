@@ -31,6 +31,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_percent
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
+from hvgui.requests.verdicts.quorum_findings import witness_retry_advice
 
 CpuShares = Mapping[NodeId, float]
 """How busy the processors of each node are, 0 to 1."""
@@ -206,16 +207,21 @@ def _remedy_for_missing_nodes(*, with_witness: bool) -> str:
 def _remedy_for_spare_vote(cluster: Cluster) -> str:
     """Return what gives a running cluster a vote to spare: first what is missing, and then what it never had."""
     nodes = cluster.member_nodes
-    model = model_of(cluster)
-    if model is QuorumModel.DISK_ONLY:
+    if model_of(cluster) is QuorumModel.DISK_ONLY:
         return "Select a quorum model in which the nodes vote."
     if not all(node.is_up for node in nodes):
         return _remedy_for_missing_nodes(with_witness=has_lost_witness(cluster))
     if has_lost_witness(cluster):
         return "Bring the witness back."
+    return witness_retry_advice(cluster) or _remedy_for_too_few_voters(cluster)
+
+
+def _remedy_for_too_few_voters(cluster: Cluster) -> str:
+    """Return what gives a vote to spare to a cluster in which nothing is missing."""
+    nodes = cluster.member_nodes
     if len(nodes) == 1:
         return "Add a node."
-    if len(nodes) == 2 and not model.has_witness:
+    if len(nodes) == 2 and not model_of(cluster).has_witness:
         return "Configure a witness."
     return "Give every node a vote."
 

@@ -14,12 +14,14 @@ from hvgui.cluster.results.severity import Urgency, critical_if
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
 from hvgui.cluster.rules.quorum import (
+    awaits_witness_retry,
     members,
     model_of,
     witness_lun,
 )
 from hvgui.cluster.rules.storage.pool_health import PoolOutage, pool_quorum
 from hvgui.cluster.values.names import count_of, list_names
+from hvgui.cluster.values.units import format_seconds
 from hvgui.requests.failover_rules.n_minus_1 import offline_then
 from hvgui.requests.findings.parts import CRITICAL, of_cluster
 from hvgui.requests.health.report import HealthFinding, HealthFix
@@ -94,6 +96,14 @@ def _lacks_share(cluster: Cluster) -> bool:
         return not is_made_up
     # A real cluster has the witness that was read, even if its path wasn't.
     return is_made_up
+
+
+def witness_retry_advice(cluster: Cluster) -> str:
+    """Return the advice for a witness that is restored, but has no vote yet. Empty: the cluster has no such witness."""
+    if not awaits_witness_retry(cluster):
+        return ""
+    interval = format_seconds(cluster.profile.failures.witness_retry_seconds)
+    return f"Wait until the cluster tries the restored witness again. That is estimated to take up to {interval}."
 
 
 def cluster_stops_text(cluster: Cluster, stopping: Sequence[Node]) -> str:

@@ -23,6 +23,7 @@ from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress
 from hvgui.requests.failover.quorum import RestoreWitnessShare
 from hvgui.requests.health.report import PATCH_NIGHT, HealthReport
+from hvgui.requests.verdicts.node_statements import quorum_statement
 
 Json = dict[str, Any]
 Read = Callable[[Callable[[Json], object]], Cluster]
@@ -158,6 +159,7 @@ def test_a_restored_witness_is_waited_for_instead_of_being_restored_again(read: 
     assert run.apply(world, RestoreWitnessShare(), Recorder()).accepted
     (advice,) = fixes()
     assert advice.endswith("estimated to take up to 15 min.")
+    assert quorum_statement(world.cluster).remedy == advice
 
     run.advance_to(world, world.now_ns + 16 * 60 * NANOSECONDS, Recorder())
     assert fixes() == []

@@ -13,20 +13,18 @@ from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.quorum import (
-    awaits_witness_retry,
     is_witness_on_any_node,
     members,
     quorum_status,
     witness_lun,
     witness_node,
 )
-from hvgui.cluster.values.units import format_seconds
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.failover.quorum import SetQuorum
 from hvgui.requests.findings.parts import CRITICAL, of_cluster, offered
 from hvgui.requests.findings.witness import witness_inside, witness_on_any_node
 from hvgui.requests.health.report import HealthFinding, HealthFix
-from hvgui.requests.verdicts.quorum_findings import cluster_stops_text, no_witness, single_node
+from hvgui.requests.verdicts.quorum_findings import cluster_stops_text, no_witness, single_node, witness_retry_advice
 
 _OWN_WITNESS_HINT = "or choose your own under Configure Cluster Quorum Settings"
 
@@ -64,11 +62,8 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 
 
 def _spare_vote_fix(cluster: Cluster) -> HealthFix:
-    if awaits_witness_retry(cluster):
-        interval = format_seconds(cluster.profile.failures.witness_retry_seconds)
-        advice = f"Wait until the cluster tries the restored witness again. That is estimated to take up to {interval}."
-        return HealthFix(advice)
-    return HealthFix("Restore the witness, keep it outside the nodes, and give every node a vote.")
+    usual_advice = "Restore the witness, keep it outside the nodes, and give every node a vote."
+    return HealthFix(witness_retry_advice(cluster) or usual_advice)
 
 
 def witness_fix(cluster: Cluster) -> HealthFix:
