@@ -198,6 +198,14 @@ def write_csv(path: Path, rows: Iterable[Sequence[str]]) -> None:
         csv.writer(file).writerows([escape_formula(cell) for cell in row] for row in rows)
 
 
+def tab_separated(rows: Iterable[Sequence[str]]) -> str:
+    """Return rows as text for the clipboard, which a spreadsheet pastes as columns."""
+    text = io.StringIO()
+    writer = csv.writer(text, delimiter="\t", lineterminator="\n")
+    writer.writerows([escape_formula(cell) for cell in row] for row in rows)
+    return text.getvalue()
+
+
 def unescape_formula(cell: str) -> str:
     """Undo `escape_formula`: return the original text of a cell."""
     if cell.startswith("'") and cell[1:].startswith(_FORMULA):

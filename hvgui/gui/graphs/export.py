@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import math
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -14,7 +12,7 @@ from PySide6.QtSvg import QSvgGenerator
 from PySide6.QtWidgets import QWidget
 
 from hvgui.exchange.files.atomic_write import write_files_atomically
-from hvgui.exchange.files.csv_files import escape_formula, write_csv
+from hvgui.exchange.files.csv_files import tab_separated, write_csv
 from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.graph import Graph, graphs_in
 from hvgui.gui.style.painting import semibold
@@ -120,10 +118,7 @@ def _table_rows(graphs: QWidget) -> list[tuple[str, ...]]:
 
 def copy_values(graphs: QWidget) -> None:
     """Copy the table of a graph with tabs, which a spreadsheet pastes as columns."""
-    text = io.StringIO()
-    writer = csv.writer(text, delimiter="\t", lineterminator="\n")
-    writer.writerows([escape_formula(cell) for cell in row] for row in _table_rows(graphs))
-    QGuiApplication.clipboard().setText(text.getvalue())
+    QGuiApplication.clipboard().setText(tab_separated(_table_rows(graphs)))
 
 
 def copy_picture(widget: QWidget) -> None:

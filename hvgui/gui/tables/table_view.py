@@ -26,6 +26,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.values.assumed_marker import MARK
+from hvgui.exchange.files.csv_files import tab_separated
 from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
 from hvgui.gui.style.settings import remember, remembered_number, written_together
 from hvgui.gui.style.theme import colors
@@ -153,7 +154,8 @@ class TableView(QTreeView):
 
     def copy(self) -> None:
         """Copy the selected rows with the visible columns as lines of text."""
-        QGuiApplication.clipboard().setText("\n".join(map("\t".join, self._written(self.chosen_rows()))))
+        text = tab_separated(self._written(self.chosen_rows()))
+        QGuiApplication.clipboard().setText(text.removesuffix("\n"))
 
     def written(self) -> list[list[str]]:
         """Return the whole list as text: column titles, then rows."""

@@ -32,5 +32,7 @@ def test_table_has_a_byte_order_mark_and_round_trips(tmp_path: Path) -> None:
 
 
 def test_nothing_else_in_hvgui_writes_csv() -> None:
-    sources = {path.name: path.read_text(encoding="utf-8") for path in Path(hvgui.__path__[0]).rglob("*.py")}
-    assert [name for name, text in sources.items() if "csv.writer" in text or "DictWriter" in text] == ["csv_files.py"]
+    # By path, because files in different packages can have the same name.
+    sources = {path: path.read_text(encoding="utf-8") for path in Path(hvgui.__path__[0]).rglob("*.py")}
+    writers = [path.name for path, text in sources.items() if "csv.writer" in text or "DictWriter" in text]
+    assert writers == ["csv_files.py"]

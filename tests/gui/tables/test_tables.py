@@ -262,6 +262,17 @@ def test_selected_rows_are_copied_as_shown(qtbot: QtBot, office_facts: ClusterVi
     assert QApplication.clipboard().text() == f"Up\t{first}\nUp\t{second}"
 
 
+def test_copied_name_is_not_pasted_as_a_formula(qtbot: QtBot) -> None:
+    columns = (Column("name", "Name", lambda _, row: row[0]), Column("size", "Size", lambda _, row: row[1]))
+    table = TableModel(TableKind("names", "Names", columns, key=lambda row: row[0]))
+    view = TableView(table)
+    qtbot.addWidget(view)
+    table.show_rows([("=1+1", "-2")])
+    view.selectAll()
+    view.copy()
+    assert QApplication.clipboard().text() == "'=1+1\t-2"
+
+
 def test_empty_values_sort_first() -> None:
     column = Column("size", "Size", lambda _, row: row[1], text="{} MB".format, order=lambda size: -size)
     table = TableModel(TableKind("sizes", "Sizes", (column,), key=lambda row: row[0]))
