@@ -32,7 +32,7 @@ from hvgui.cluster.records.vm_settings import FileUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.gap_topics import NEED_A_CLUSTER, TOLD_BY_CLUSTER, TOPICS, GapScope
 from hvgui.cluster.rules.knowledge.sources import Subject, origin_of
-from hvgui.cluster.rules.network.switches import uncommon_switches
+from hvgui.cluster.rules.network.switches import switch_name, uncommon_switches
 from hvgui.cluster.rules.numa import exceeds_numa_memory, exceeds_numa_processors
 from hvgui.cluster.rules.quorum import is_pair_without_witness
 from hvgui.cluster.rules.storage.node_drives import system_drive_of
@@ -398,7 +398,7 @@ class _GapSearch:
         if path == "vms.Heartbeat":
             return [vm for vm in self._entries["vms"] if vms[VmId(vm)].is_running]
         if path == "vms.NetworkAdapters.Connected":
-            return [vm for vm in self._entries["vms"] if _runs_on_a_switch(vms[VmId(vm)])]
+            return [vm for vm in self._entries["vms"] if _runs_on_a_switch(self._cluster, vms[VmId(vm)])]
         if path == "vms.TpmEnabled":
             return [
                 vm
@@ -729,6 +729,6 @@ def _scope_in(section: str, numbers: Sequence[int]) -> _Scope:
     return _Scope(vms=numbers)
 
 
-def _runs_on_a_switch(vm: VirtualMachine) -> bool:
+def _runs_on_a_switch(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a VM runs with an adapter that has a switch. No other adapter is expected to be connected."""
-    return vm.is_running and any(adapter.switch is not None for adapter in vm.adapters)
+    return vm.is_running and any(switch_name(cluster, adapter) for adapter in vm.adapters)
