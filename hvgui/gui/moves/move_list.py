@@ -17,6 +17,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.exchange.files.csv_files import tab_separated
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, text_width, write
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.moves.move import VmMove
@@ -147,7 +148,8 @@ class MoveList(QListView):
         if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and self.selectedIndexes():
             self._open_current()
         elif event.matches(QKeySequence.StandardKey.Copy):
-            QApplication.clipboard().setText("\n".join(row.text.replace("\n", "\t") for row in self.rows()))
+            text = tab_separated(row.text.splitlines() for row in self.rows())
+            QApplication.clipboard().setText(text.removesuffix("\n"))
         else:
             super().keyPressEvent(event)
 

@@ -36,3 +36,9 @@ def test_nothing_else_in_hvgui_writes_csv() -> None:
     sources = {path: path.read_text(encoding="utf-8") for path in Path(hvgui.__path__[0]).rglob("*.py")}
     writers = [path.name for path, text in sources.items() if "csv.writer" in text or "DictWriter" in text]
     assert writers == ["csv_files.py"]
+
+
+def test_window_separates_no_columns_with_tabs_by_itself() -> None:
+    sources = (Path(hvgui.__path__[0]) / "gui").rglob("*.py")
+    offenders = [path.name for path in sources if r'"\t"' in path.read_text(encoding="utf-8")]
+    assert offenders == [], "Use tab_separated, so that a spreadsheet doesn't paste a name as a formula."
