@@ -38,7 +38,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.model.scheduling import Pacing
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.style.settings import settings
 from hvgui.lab.running.session import Session

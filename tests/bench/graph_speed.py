@@ -19,10 +19,10 @@ from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.graphs.graph_panel import REFRESH_MS, GraphPanel
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.metric_history import MetricHistory
-from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
+from hvgui.gui.graphs.pages.graph_panel import REFRESH_MS, GraphPanel
+from hvgui.gui.graphs.pages.metric_panels import NodePanel, VmPanel
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.metric_history import MetricHistory
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import Frame, Pace
 from tests.bench.measuring import sized

@@ -11,10 +11,11 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.model import cluster_view, health, scheduling
+from hvgui.gui.model import cluster_view, health
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.scheduling import Pacing
+from hvgui.gui.model.scheduling import slices
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
 from tests.harness.window.mock_session import MockSession
@@ -29,8 +30,8 @@ def _without_pacing(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture(autouse=True)
 def _at_any_speed(monkeypatch: pytest.MonkeyPatch) -> None:
     """No work counts as slow, so a slice has the same steps and a view the same answers on every machine."""
-    monkeypatch.setattr(scheduling, "_FIRST_SECONDS", math.inf)
-    monkeypatch.setattr(scheduling, "_MAX_SECONDS", math.inf)
+    monkeypatch.setattr(slices, "_FIRST_SECONDS", math.inf)
+    monkeypatch.setattr(slices, "_MAX_SECONDS", math.inf)
     monkeypatch.setattr(cluster_view, "_SLOW_SECONDS", math.inf)
     monkeypatch.setattr(health, "_PAUSE_FACTOR", 0)
 

@@ -16,7 +16,7 @@ from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.cards.painting import paint_card, paint_surroundings, paint_tile, repaint_card, tile_face
 from hvgui.gui.cards.picture import ClusterPicture, VmTile
 from hvgui.gui.cards.routes import MAX_BOLD, Route, paint_routes, paint_thin_lines, routes_of
-from hvgui.gui.model.scheduling import Pacing
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.translate import tr
 

@@ -20,7 +20,7 @@ from hvgui.gui.cards.picture import CardGroup, ClusterPicture, JobFocus, NodeCar
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.widgets.graph_dialog import PictureArea
 

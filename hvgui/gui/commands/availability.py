@@ -19,7 +19,7 @@ from hvgui.gui.commands.command import Command, Objections, RequestOf, chosen, i
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import no_cluster_problem
 

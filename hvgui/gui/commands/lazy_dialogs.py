@@ -15,7 +15,8 @@ from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.model.scheduling import Pacing, Slices
+from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:

@@ -19,8 +19,8 @@ from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.details.transcript_choice import TranscriptChoice, timed_title
 from hvgui.gui.features.storage.offload_fields import file_system_field, odx_field
-from hvgui.gui.graphs.bar_chart import ChartBar
-from hvgui.gui.graphs.form_bars import bars_beside, form_bar
+from hvgui.gui.graphs.painted.bar_chart import ChartBar
+from hvgui.gui.graphs.painted.form_bars import bars_beside, form_bar
 from hvgui.gui.model.labels.sources import ONLY_THE_LAB, mark_of
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.labels.vms import ref_name

@@ -14,15 +14,16 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.vms.peak_demand import may_demand_more
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.scheduling import Pacing, PreloadedCall, soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall, PreloadedCall
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ScrollArea, discard, vbox
 
 if TYPE_CHECKING:
     from hvgui.cluster.values.ids import VmId
-    from hvgui.gui.graphs.history import GraphHistory
-    from hvgui.gui.graphs.ring_buffers import Series
+    from hvgui.gui.measurements.history import GraphHistory
+    from hvgui.gui.measurements.ring_buffers import Series
 
 
 class GraphTopic(enum.Enum):
@@ -55,7 +56,7 @@ class GraphsTab(QWidget):
         self.setAccessibleName(tr(_NAMES[topic]))
         # Deferred, because each tab is briefly visible while tabs are being swapped.
         self._build_soon = PreloadedCall("build graphs", self, self._build)
-        self._place_soon = soon("place graphs", self, self._place)
+        self._place_soon = DeferredCall("place graphs", self, self._place)
         # The graphs scroll if bands and notices leave little height. The window must not outgrow its screen.
         self._scroll = ScrollArea(self, scrolls_sideways=False)
         self.setLayout(vbox(self._scroll, margins=0))
@@ -92,7 +93,7 @@ class GraphsTab(QWidget):
 
     def _new_panel(self, ref: Ref) -> QWidget:
         # These take 300 ms, which the first paint must not wait for.
-        from hvgui.gui.graphs import metric_panels, node_memory  # noqa: PLC0415
+        from hvgui.gui.graphs.pages import metric_panels, node_memory  # noqa: PLC0415
 
         bridge = self._bridge
         if self._topic is GraphTopic.MEMORY:

@@ -28,7 +28,7 @@ from hvgui.gui.model.objects import (
     existing_refs,
     machine_of,
 )
-from hvgui.gui.model.scheduling import importing, importing_in_parts
+from hvgui.gui.model.scheduling.stepwise_import import importing, importing_in_parts
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.object_list import ObjectList

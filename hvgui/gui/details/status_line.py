@@ -24,7 +24,7 @@ from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.following import trouble_text
 from hvgui.gui.model.migration import share_of
 from hvgui.gui.model.objects import Kind, Ref, exists
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.plain_text import escape_mnemonic

@@ -20,7 +20,8 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.protection import TonedText
 from hvgui.gui.model.labels.sources import SourcedText, marks_of
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.scheduling import Pacing, Slices
+from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.layout_items import add_layout, add_layout_to_grid
 from hvgui.gui.style.theme import set_tone, text_scale
 from hvgui.gui.style.translate import tr

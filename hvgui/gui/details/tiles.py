@@ -60,7 +60,7 @@ from hvgui.gui.widgets.source_tag import SourceTag
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
-    from hvgui.gui.graphs.ring_buffers import Series
+    from hvgui.gui.measurements.ring_buffers import Series
     from hvgui.gui.model.bridge import Bridge
 
 _MIN_TILES = 3
@@ -389,8 +389,8 @@ class TileRow(QWidget):
 def trends(bridge: Bridge, ref: Ref) -> dict[str, Sequence[float]]:
     """Return the last minute of an object's values, by the names that its tiles use."""
     # This imports numpy, which the first paint must not wait for.
-    from hvgui.gui.graphs.history import history_of  # noqa: PLC0415
-    from hvgui.gui.graphs.metric_history import StoredMetrics  # noqa: PLC0415
+    from hvgui.gui.measurements.history import history_of  # noqa: PLC0415
+    from hvgui.gui.measurements.metric_history import StoredMetrics  # noqa: PLC0415
 
     history = history_of(bridge)
     since = history.now_seconds - _TREND_SECONDS

@@ -6,7 +6,7 @@ import numpy as np
 
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, Series, gap_moments, with_breaks
+from hvgui.gui.measurements.ring_buffers import GAP_SECONDS, Series, gap_moments, with_breaks
 from hvgui.gui.model.bridge import Bridge
 
 MIN_CARD_SECONDS = 10.0

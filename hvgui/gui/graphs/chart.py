@@ -32,18 +32,18 @@ from hvgui.gui.graphs.axes import (
     ticks_since,
     time_ticks,
 )
-from hvgui.gui.graphs.export import copy_picture
-from hvgui.gui.graphs.gestures import ZOOM_STEP, PlotGestures, apply_key
+from hvgui.gui.graphs.chart_parts.gestures import ZOOM_STEP, PlotGestures, apply_key
+from hvgui.gui.graphs.chart_parts.legend import Legend
+from hvgui.gui.graphs.chart_parts.readout import LineReading, Readout
+from hvgui.gui.graphs.chart_parts.time_axis import TimeAxis, TimeSpan, fitted, magnified
+from hvgui.gui.graphs.chart_parts.zoom_note import ZoomNote
+from hvgui.gui.graphs.chart_parts.zoomed_lines import ZoomedLines, cut_to
+from hvgui.gui.graphs.exporting.export import copy_picture
+from hvgui.gui.graphs.exporting.graph_menu import graph_menu
 from hvgui.gui.graphs.graph import Graph, GraphTable
-from hvgui.gui.graphs.graph_menu import graph_menu
-from hvgui.gui.graphs.legend import Legend
-from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, Line, Plot, as_steps, value_at
-from hvgui.gui.graphs.readout import LineReading, Readout
-from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, decimate, gap_moments, with_breaks
-from hvgui.gui.graphs.time_axis import TimeAxis, TimeSpan, fitted, magnified
-from hvgui.gui.graphs.zoom_note import ZoomNote
-from hvgui.gui.graphs.zoomed_lines import ZoomedLines, cut_to
-from hvgui.gui.model.scheduling import PreloadedCall
+from hvgui.gui.graphs.plotting.plot import ChartStyle, Drawing, Plot, as_steps, value_at
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, GAP_SECONDS, Line, decimate, gap_moments, with_breaks
+from hvgui.gui.model.scheduling.deferred_call import PreloadedCall
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr

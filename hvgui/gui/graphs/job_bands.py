@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.plot import ShadedBand
+from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.lab.messages.measured_work import MeasuredJob
 
 _MAX_BANDS = 8

@@ -17,14 +17,13 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.cards.panels import ground_color
 from hvgui.gui.graphs.axes import AxisOrigin, Clock, Quantity, Ticks
 from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.chart_parts.readout import LineReading
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.graphs.curve_item import MomentItem
-from hvgui.gui.graphs.label_placement import LabelPlacer
-from hvgui.gui.graphs.plot import (
-    EMPTY_LINE,
+from hvgui.gui.graphs.plotting.curve_item import MomentItem
+from hvgui.gui.graphs.plotting.label_placement import LabelPlacer
+from hvgui.gui.graphs.plotting.plot import (
     ChartStyle,
     Drawing,
-    Line,
     LineStyle,
     Plot,
     ShadedBand,
@@ -33,10 +32,9 @@ from hvgui.gui.graphs.plot import (
     pyqtgraph,
     value_at,
 )
-from hvgui.gui.graphs.plot_label import PlotLabel
-from hvgui.gui.graphs.readout import LineReading
-from hvgui.gui.graphs.repainting import move_line
-from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, decimate, gap_moments, with_breaks
+from hvgui.gui.graphs.plotting.plot_label import PlotLabel
+from hvgui.gui.graphs.plotting.repainting import move_line
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, GAP_SECONDS, Line, decimate, gap_moments, with_breaks
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 

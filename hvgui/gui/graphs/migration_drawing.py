@@ -11,10 +11,10 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended, series_of_running
-from hvgui.gui.graphs.plot import ChartStyle, Drawing, LineStyle, ShadedBand
-from hvgui.gui.graphs.recordings import StallSpan, StreamTrack
+from hvgui.gui.graphs.plotting.plot import ChartStyle, Drawing, LineStyle, ShadedBand
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.migration_series import MigrationSeries, series_of_ended, series_of_running
+from hvgui.gui.measurements.recordings import StallSpan, StreamTrack
 from hvgui.gui.style.translate import counted, tr
 
 if TYPE_CHECKING:

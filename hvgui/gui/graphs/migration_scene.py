@@ -17,8 +17,8 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, in_seconds
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.migration_series import MigrationSeries, saved_after_seconds
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.migration_series import MigrationSeries, saved_after_seconds
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import step_titles, steps_in
 from hvgui.gui.style.translate import tr

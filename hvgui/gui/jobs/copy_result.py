@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QToolTip, QWidget
 
 from hvgui.cluster.results.brief import PENDING, Brief, as_sentence
 from hvgui.exchange.files.csv_files import escape_lines
-from hvgui.gui.graphs.export import Sheet, copy_sheet
+from hvgui.gui.graphs.exporting.export import Sheet, copy_sheet
 from hvgui.gui.jobs.chosen_settings import list_chosen_settings
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase

@@ -33,7 +33,8 @@ from hvgui.gui.jobs.refusals.view import RefusalView
 from hvgui.gui.jobs.sent_answer import sent_answer
 from hvgui.gui.jobs.unknowns import Offer, offer_for, with_unknowns
 from hvgui.gui.model.labels.remarks import not_checked_detail
-from hvgui.gui.model.scheduling import Pacing, soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.announcer import is_screen_reader_on
@@ -88,7 +89,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self._resuming: NextStep | None = None
         self._resuming_basis: object = None
         """What `_resuming` was worked out for. That checks each paused VM, which takes too long for each frame."""
-        self._answer_soon = soon("show answer", self, self._show_answer)
+        self._answer_soon = DeferredCall("show answer", self, self._show_answer)
         self.guess = UncertaintyNote(context, self.answer)
         self.answer.add_below_outcome(self.guess)
         self.refusal = RefusalView(graphs, self.answer)

@@ -12,7 +12,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.jobs import solve_first
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
 from hvgui.gui.widgets.forms.fields import sentence

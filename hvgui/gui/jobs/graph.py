@@ -17,11 +17,11 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import share_time_axis
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT, LiveChart, with_mark_in_legend
-from hvgui.gui.graphs.plot import ShadedBand
+from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.views import SECONDS_BEFORE, GraphView, Span, space_views
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import SpaceChange
 from hvgui.gui.style.plain_text import escape_mnemonic

@@ -12,7 +12,7 @@ from hvgui.gui.jobs.backend import Backend
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import why_refused
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import Receipt

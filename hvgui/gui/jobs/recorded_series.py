@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import numpy as np
 
-from hvgui.gui.graphs.plot import Line
+from hvgui.gui.measurements.ring_buffers import Line
 
 _MAX_POINTS = 1_200
 

@@ -8,7 +8,7 @@ from PySide6.QtCore import QEvent, QObject, QPoint, QRect, Qt
 from PySide6.QtGui import QPainter
 from PySide6.QtWidgets import QPushButton, QTabBar, QToolButton, QWidget
 
-from hvgui.gui.graphs.export import Sheet
+from hvgui.gui.graphs.exporting.export import Sheet
 from hvgui.gui.style.painting import semibold
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors

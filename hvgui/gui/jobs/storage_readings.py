@@ -14,8 +14,8 @@ from hvgui.cluster.results.metrics import DiskActivity
 from hvgui.cluster.results.storage_load import LoadSeries, StorageLoad, read_storage_load
 from hvgui.cluster.values.ids import SanId, VmId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.jobs.times import JobTimes
+from hvgui.gui.measurements.history import history_of
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -15,11 +15,12 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, p
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LimitLine
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
+from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import BytesLeft, Metric

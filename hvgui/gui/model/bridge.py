@@ -22,7 +22,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, NetChanges
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.metrics import MetricsSample
-from hvgui.gui.model.scheduling import SleepingTimer, Slices
+from hvgui.gui.model.scheduling.sleeping_timer import SleepingTimer
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.shown_incidents import ShownIncidents
 from hvgui.gui.model.task_log import TaskLog
 from hvgui.gui.style.translate import tr

@@ -41,7 +41,8 @@ from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.looks.memory_shortage import starving_vms
 from hvgui.gui.model.objects import Ref, vm_ref
-from hvgui.gui.model.scheduling import STEPS, SleepingTimer, Slices
+from hvgui.gui.model.scheduling.sleeping_timer import SleepingTimer
+from hvgui.gui.model.scheduling.slices import STEPS, Slices
 from hvgui.gui.model.seen_incidents import SeenIncidents
 from hvgui.gui.model.terms import use_terms_for
 from hvgui.gui.model.vm_counts import VmCounts

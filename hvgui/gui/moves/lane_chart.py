@@ -19,7 +19,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.cards.card_style import box, faded, text_width
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.moves.lane_painting import LaneLabels, LanePainter, LaneScale

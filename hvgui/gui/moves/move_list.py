@@ -19,7 +19,7 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.files.csv_files import tab_separated
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, text_width, write
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.steady_times import SteadyTimes
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.rows import MoveRow, row_of

@@ -10,7 +10,7 @@ import numpy as np
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.values.units import in_seconds, nanoseconds
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.moves.move import MoveCourse, VmMove
 
 _MIN_SECONDS = 0.001

@@ -23,7 +23,7 @@ from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref, exists
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.settings.commands import PAGES_OF_KIND, ListedPage
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.setting import DIFFERENT_VALUES, NOT_READ

@@ -17,7 +17,8 @@ from PySide6.QtWidgets import QApplication, QDialog
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_clock, nanoseconds
-from hvgui.gui.model.scheduling import DeferredCall, timer
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.shell.error_handling import ErrorReporter, UncaughtError
 from hvgui.gui.shell.garbage_collector import GarbageCollector
 from hvgui.gui.shell.log_file import Log
@@ -337,7 +338,7 @@ class Application(QObject):
     def show_opened(self, opened: Opened) -> None:
         """Show a lab or a followed cluster in place of the current one, and own its session from now on."""
         # Both import numpy, which the first paint must not wait for.
-        from hvgui.gui.graphs.history import history_of  # noqa: PLC0415
+        from hvgui.gui.measurements.history import history_of  # noqa: PLC0415
         from hvgui.gui.model.bridge import Bridge  # noqa: PLC0415
 
         # First, so that an error in closing the current lab stays in view.

@@ -17,9 +17,10 @@ from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.nodes.night_comparison import LastNightComparison
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
-from hvgui.gui.graphs.history import last_migration
+from hvgui.gui.measurements.history import last_migration
 from hvgui.gui.model.objects import Kind
-from hvgui.gui.model.scheduling import Pacing, Slices
+from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.shell.menus.paged_commands import COMPARISONS
 from hvgui.gui.style.translate import tr

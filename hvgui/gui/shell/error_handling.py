@@ -14,7 +14,7 @@ from PySide6.QtCore import QObject, Signal
 from PySide6.QtGui import QPainter
 from shiboken6 import isValid
 
-from hvgui.gui.model.scheduling import SleepingTimer
+from hvgui.gui.model.scheduling.sleeping_timer import SleepingTimer
 from hvgui.gui.style.translate import tr
 
 _log = logging.getLogger(__name__)

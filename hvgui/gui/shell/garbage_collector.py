@@ -6,7 +6,9 @@ import gc
 
 from PySide6.QtCore import QAbstractEventDispatcher, QObject
 
-from hvgui.gui.model.scheduling import Pacing, soon, timer
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.plain_timer import timer
 
 _FIRST_COLLECT_MS = 4000
 """The start creates many objects and no garbage."""
@@ -32,7 +34,7 @@ class GarbageCollector(QObject):
         self._timer = timer("garbage", self, self._collect_or_sleep, _FIRST_COLLECT_MS, repeats=True)
         self._timer.start()
         self._is_asleep = False
-        self._collect_soon = soon("collect garbage", self, self.collect)
+        self._collect_soon = DeferredCall("collect garbage", self, self.collect)
 
     def _collect_or_sleep(self) -> None:
         self._timer.setInterval(_COLLECT_MS)

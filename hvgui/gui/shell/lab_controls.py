@@ -15,7 +15,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import discard_assemblies
 from hvgui.gui.features.failures.random_failures import band_text
 from hvgui.gui.model.objects import Ref, existing_refs, vm_ref
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.terms import clock_text, use_terms_for
 from hvgui.gui.model.undo import UndoController
 from hvgui.gui.shell.banners import WindowBand
@@ -64,7 +64,7 @@ class LabControls(QObject):
         self.time_row = TimeRow(self.registry, centre)
         self.time_row.add_chips(self.band)
         self.time_row.speed_wanted.connect(self._set_speed)
-        self._update_commands_soon = soon("update commands", self, self._update_commands)
+        self._update_commands_soon = DeferredCall("update commands", self, self._update_commands)
         self._checked_pace = (False, 1.0)
         self._refusals = StandingRefusals(window.notice)
 

@@ -22,7 +22,8 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.gui.model.scheduling import Slices, importing
+from hvgui.gui.model.scheduling.slices import Slices
+from hvgui.gui.model.scheduling.stepwise_import import importing
 from hvgui.gui.shell.notice_bar import NoticeBar
 from hvgui.gui.shell.opening_page import OpeningPage
 from hvgui.gui.shell.start_page import RECORD_MODULES

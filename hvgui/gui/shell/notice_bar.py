@@ -11,7 +11,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink, Tone
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, hbox, selectable, spring, vbox

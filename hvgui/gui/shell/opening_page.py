@@ -17,7 +17,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.shell.start_page import StartPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (

@@ -14,14 +14,16 @@ from itertools import chain
 from PySide6 import QtCore, QtGui, QtWidgets
 from PySide6.QtCore import QObject
 
-from hvgui.gui.model.scheduling import Pacing, Slices, importing, importing_in_parts
+from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.slices import Slices
+from hvgui.gui.model.scheduling.stepwise_import import importing, importing_in_parts
 from hvgui.gui.style.icons import icon
 
 _PRELOADED_GRAPHS = (
-    "hvgui.gui.graphs.graph_panel",
-    "hvgui.gui.graphs.metric_panels",
+    "hvgui.gui.graphs.pages.graph_panel",
+    "hvgui.gui.graphs.pages.metric_panels",
     "hvgui.gui.graphs.migration_drawing",
-    "hvgui.gui.graphs.node_memory",
+    "hvgui.gui.graphs.pages.node_memory",
 )
 _PRELOADED_QUESTIONS = (
     "hvgui.lab.workers.process_pool",

@@ -23,7 +23,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.inventory.collector import WITHOUT_WINDOWS_POWERSHELL
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.opening import LAB_SUFFIX
 from hvgui.shipped import shipped_file

@@ -39,7 +39,8 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.card_style import LEFT, CardStyle, box, write
-from hvgui.gui.model.scheduling import Slices, importing
+from hvgui.gui.model.scheduling.slices import Slices
+from hvgui.gui.model.scheduling.stepwise_import import importing
 from hvgui.gui.shell.recent_labs import RecentLab, recent_labs, size_text
 from hvgui.gui.style.icons import pixmap, program_picture
 from hvgui.gui.style.painting import smooth_painter

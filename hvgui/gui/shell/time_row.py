@@ -11,7 +11,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import format_clock, format_seconds
 from hvgui.gui.model.labels.states import percent
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.undo import branch_of, shown_branch
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
 from hvgui.gui.shell.menus.time_commands import SPEEDS, speed_text

@@ -17,7 +17,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, faded, text_width, write
 from hvgui.gui.cards.painted_chart import PictureSpot
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.space.space_parts import (
     NO_CHANGE,

@@ -13,8 +13,8 @@ from hvgui.cluster.rules.vms.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.metric_history import StoredMetrics
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.metric_history import StoredMetrics
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:

@@ -13,9 +13,9 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.metric_history import MetricHistory, StoredMetrics
-from hvgui.gui.graphs.ring_buffers import Series, gap_moments
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.metric_history import MetricHistory, StoredMetrics
+from hvgui.gui.measurements.ring_buffers import Series, gap_moments
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.tables.cells import Gauge
 

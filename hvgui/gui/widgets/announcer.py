@@ -8,7 +8,7 @@ from PySide6 import QtGui
 from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QWidget
 
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 
 SETTLE_MS = 700
 """An answer that lasts less long, such as one between two keys, isn't spoken."""

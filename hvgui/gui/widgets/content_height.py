@@ -8,7 +8,7 @@ from PySide6.QtCore import QCoreApplication, QEvent, QObject, QPoint, QSize, Qt
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QAbstractItemView, QAbstractScrollArea, QPlainTextEdit, QSizePolicy, QWidget
 
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.theme import text_scale
 
@@ -36,7 +36,7 @@ class ContentHeight(QObject):
         """Whether the user has made the dialog lower, or the screen is full."""
         self._tried: set[tuple[int, ...]] = set()
         """The sizes and hidden heights for which growing has added nothing."""
-        self._grow_soon = soon("fit dialog to contents", self, self._grow_unless_tried)
+        self._grow_soon = DeferredCall("fit dialog to contents", self, self._grow_unless_tried)
         size = full_size()
         dialog.resize(size.width(), min(size.height(), round(MIN_HEIGHT * text_scale(dialog))))
         dialog.installEventFilter(self)

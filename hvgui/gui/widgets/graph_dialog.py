@@ -10,7 +10,8 @@ from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QWidget
 from shiboken6 import isValid
 
-from hvgui.gui.model.scheduling import DeferredCall, Pacing
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.screen_fit import scale_to_screen, shrink_to_screen
 from hvgui.gui.style.theme import text_scale

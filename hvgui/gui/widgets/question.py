@@ -18,7 +18,7 @@ from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps, built
 from hvgui.gui.commands.planning import CommandPlan, requests_for
-from hvgui.gui.model.scheduling import STEPS
+from hvgui.gui.model.scheduling.slices import STEPS
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr

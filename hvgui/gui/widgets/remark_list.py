@@ -14,7 +14,7 @@ from PySide6.QtWidgets import QPushButton, QWidget
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_tone
 from hvgui.gui.style.translate import counted, tr

@@ -19,7 +19,7 @@ from hvgui.gui.model.bridge import Bridge, WantedRehearsal, WantedStep
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.consequences import rated_consequences
 from hvgui.gui.model.labels.remarks import not_checked_detail
-from hvgui.gui.model.scheduling import STEPS, Slices
+from hvgui.gui.model.scheduling.slices import STEPS, Slices
 from hvgui.gui.style.plain_text import escape_mnemonic, without_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView

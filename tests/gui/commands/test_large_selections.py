@@ -36,7 +36,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_palette import CommandPalette

@@ -29,11 +29,12 @@ from hvgui.gui.features.vms.import_vm import plan as import_plan
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.jobs import dialog as job_dialog
-from hvgui.gui.model import scheduling
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
-from hvgui.gui.model.scheduling import Pacing, soon
+from hvgui.gui.model.scheduling import deferred_call, stepwise_import
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -171,7 +172,7 @@ def test_modules_are_imported_one_by_one_with_what_they_need_first(
         (tmp_path / f"{name.replace('.', '/')}.py").write_text(source, encoding="utf-8")
     monkeypatch.setattr(hvgui, "__path__", [*hvgui.__path__, str(tmp_path)])
     try:
-        steps = scheduling.importing_in_parts("hvgui.top")
+        steps = stepwise_import.importing_in_parts("hvgui.top")
         imported = [[name for name in sources if f"hvgui.{name}" in sys.modules] for _ in steps]
     finally:
         for name in (*sources, "folder"):
@@ -183,7 +184,7 @@ def test_modules_are_imported_one_by_one_with_what_they_need_first(
 
 def test_imports_are_also_found_behind_the_hook_for_old_names(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delitem(sys.modules, "hvgui.lab.running.outbox", raising=False)
-    assert "hvgui.lab.file.autosave" in scheduling._imports_of("hvgui.lab.running.outbox")
+    assert "hvgui.lab.file.autosave" in stepwise_import._imports_of("hvgui.lab.running.outbox")
 
 
 @pytest.mark.thorough
@@ -458,9 +459,9 @@ def test_deferred_call_gives_way_to_other_work_but_not_forever(
 ) -> None:
     monkeypatch.setattr(Pacing, "is_on", True)
     monkeypatch.setattr(Pacing, "stepped_at_seconds", 0.0)
-    monkeypatch.setattr(scheduling.time, "thread_time", count(0.0, busy_seconds).__next__)
+    monkeypatch.setattr(deferred_call.time, "thread_time", count(0.0, busy_seconds).__next__)
     parent, calls = QObject(), []
-    call = soon("test", parent, lambda: calls.append(1))
+    call = DeferredCall("test", parent, lambda: calls.append(1))
     call.start()
     for _ in range(turns):
         assert not calls
@@ -472,9 +473,9 @@ def test_deferred_call_gives_way_to_other_work_but_not_forever(
 def test_overdue_calls_get_a_turn_each(qapp: QApplication, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Pacing, "is_on", True)
     monkeypatch.setattr(Pacing, "stepped_at_seconds", 0.0)
-    monkeypatch.setattr(scheduling.time, "thread_time", count(0.0, 0.05).__next__)
+    monkeypatch.setattr(deferred_call.time, "thread_time", count(0.0, 0.05).__next__)
     parent = QObject()
-    calls = [soon("test", parent, lambda: turns.append(turn)) for _ in range(3)]
+    calls = [DeferredCall("test", parent, lambda: turns.append(turn)) for _ in range(3)]
     turns: list[int] = []
     for call in calls:
         call.start()

@@ -15,7 +15,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.graphs.export import copy_picture, save
+from hvgui.gui.graphs.exporting.export import copy_picture, save
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from tests.harness.window.graph_actions import (
     CONTROL,

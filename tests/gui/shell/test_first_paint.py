@@ -21,7 +21,7 @@ from hvgui.gui.features.health.tab import HealthTab
 from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.help.context_help import topic_of_page
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
@@ -34,7 +34,7 @@ import builtins, sys
 from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QApplication, QMainWindow
 from hvgui.cli import main
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell import application
 from hvgui.gui.shell.start_page import StartCard
 

@@ -26,7 +26,7 @@ from hvgui.cluster.results.incident import (
 )
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.graphs.ring_buffers import gap_moments
+from hvgui.gui.measurements.ring_buffers import gap_moments
 from hvgui.gui.model.followed_texts import FOLLOWED_TEXTS
 from hvgui.gui.model.host_texts import HOST_TEXTS
 from hvgui.gui.shell.following.notifications import NotificationFilter

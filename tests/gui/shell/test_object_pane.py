@@ -18,7 +18,7 @@ from hvgui.gui.details.graphs_tab import GraphsTab
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.status_details import StepMeter
 from hvgui.gui.details.tiles import TileWidget
-from hvgui.gui.graphs.metric_panels import SummaryGraphs
+from hvgui.gui.graphs.pages.metric_panels import SummaryGraphs
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow

@@ -24,8 +24,8 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace, growth_ahead
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.details.list_counts import counts_text
 from hvgui.gui.details.object_tabs import PAGES
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.metric_history import FEW_OBJECTS, MetricHistory
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.metric_history import FEW_OBJECTS, MetricHistory
 from hvgui.gui.model import vm_counts
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.style.settings import remember

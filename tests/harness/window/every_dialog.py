@@ -31,7 +31,7 @@ from hvgui.gui.commands.command import Command
 from hvgui.gui.model import objects
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.application import Application
 from tests.harness.window.lockstep import LockstepBot, finish_deferred_work
 

@@ -26,9 +26,12 @@ from shiboken6 import isValid
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.commands import lazy_dialogs
 from hvgui.gui.jobs import dialog as job_dialog
-from hvgui.gui.model import cluster_view, health, scheduling
+from hvgui.gui.model import cluster_view, health
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.scheduling import DeferredCall, Pacing, SleepingTimer
+from hvgui.gui.model.scheduling import deferred_call, sleeping_timer, slices
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.sleeping_timer import SleepingTimer
 from hvgui.gui.shell import notice_bar, preloader
 from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.running import publisher, session
@@ -47,7 +50,7 @@ _MAX_EXCHANGES = 5
 _MAX_TURNS = 1_000
 _HOUR_MS = 3_600_000
 
-PACED_MODULES = (scheduling, lazy_dialogs, job_dialog, cluster_view, preloader)
+PACED_MODULES = (deferred_call, sleeping_timer, slices, lazy_dialogs, job_dialog, cluster_view, preloader)
 """They put work off, or keep an old result, if something took long."""
 
 _timers: weakref.WeakValueDictionary[int, QTimer] = weakref.WeakValueDictionary()
@@ -64,7 +67,7 @@ def keep_in_step(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     for module in PACED_MODULES:
         monkeypatch.setattr(module, "time", steady_time)
     # So it needn't be weighed against painting either, which would be done before every slice.
-    monkeypatch.setattr(scheduling, "QCoreApplication", SimpleNamespace(sendPostedEvents=lambda *_: None))
+    monkeypatch.setattr(deferred_call, "QCoreApplication", SimpleNamespace(sendPostedEvents=lambda *_: None))
     monkeypatch.setattr(Pacing, "stepped_at_seconds", 0.0)
     # The progress of tasks is sent with every step, however long it takes to calculate.
     monkeypatch.setattr(Outbox, "wants_progress", True)

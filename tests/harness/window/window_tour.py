@@ -43,7 +43,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model import objects
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.model.scheduling import Pacing
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.compare_window import CompareWindow

@@ -6,7 +6,7 @@ from PySide6.QtWidgets import QLineEdit, QListView
 from hvgui import Lab
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.details.properties import properties
-from hvgui.gui.graphs.node_memory import HostMemoryPanel
+from hvgui.gui.graphs.pages.node_memory import HostMemoryPanel
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.following.notifications import Notifier

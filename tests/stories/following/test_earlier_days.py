@@ -2,7 +2,7 @@
 
 import pytest
 
-from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
+from hvgui.gui.graphs.pages.metric_panels import NodePanel, VmPanel
 from hvgui.requests.nodes.failures import CrashNode
 from tests.harness.real_cluster.followed_night import VICTIM, FollowedNight
 from tests.harness.real_cluster.stepped_source import SteppedSource

@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.graphs.migration_drawing import series_of
-from hvgui.gui.graphs.migration_series import MigrationSeries
+from hvgui.gui.measurements.migration_series import MigrationSeries
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application

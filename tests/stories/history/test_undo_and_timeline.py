@@ -26,8 +26,8 @@ from hvgui.gui.features.history.branch_dialogs import BranchesDialog, BranchName
 from hvgui.gui.features.history.recover_dialog import RecoverDialog
 from hvgui.gui.features.history.timeline import TimelineStrip
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.metric_panels import VmPanel
+from hvgui.gui.graphs.pages.metric_panels import VmPanel
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.undo import UndoController

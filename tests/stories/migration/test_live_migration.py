@@ -35,11 +35,11 @@ from hvgui.gui.features.migration.migrate.course import CourseBuilder
 from hvgui.gui.features.migration.migrate.curves import network_curves
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison
-from hvgui.gui.graphs import pass_chart
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.graphs.painted import pass_chart
 from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.steady_times import round_forecast

@@ -19,7 +19,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.experiment.tracks import LINK_SPEEDS, MEMORY_WRITES
 from hvgui.gui.features.migration.migrate.experiment.view import ExperimentView
 from hvgui.gui.graphs.live_chart import LiveChart
-from hvgui.gui.graphs.plot import value_at
+from hvgui.gui.graphs.plotting.plot import value_at
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.steady_times import round_forecast
 from hvgui.lab.forecasts.migration_experiment import Notice

@@ -11,7 +11,7 @@ from hvgui.gui.features.nodes.add_node_form import NewServerForm
 from hvgui.gui.features.overview.small_graphs import SmallGraphs
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
 from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
-from hvgui.gui.graphs.bar_chart import CapacityBar
+from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.labels.storage import disk_text
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref

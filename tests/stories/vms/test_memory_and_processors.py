@@ -20,7 +20,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
-from hvgui.gui.graphs.node_memory import HostMemoryPanel
+from hvgui.gui.graphs.pages.node_memory import HostMemoryPanel
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application

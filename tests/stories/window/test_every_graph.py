@@ -7,7 +7,7 @@ import pytest
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from tests.harness.window.every_dialog import every_object
 from tests.harness.window.graph_actions import check_graphs
 from tests.harness.window.user_actions import cluster_of, select_object

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from PySide6.QtCore import QTimer
 
-from hvgui.gui.graphs.history import history_of
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import TICK_MS, UNSEEN_TICK_MS
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME
 from hvgui.lab.running.outbox import SAMPLE_SECONDS

@@ -14,11 +14,11 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion, ReleaseCourse
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.painted.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.live_query import LiveQuery, no_answer
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (

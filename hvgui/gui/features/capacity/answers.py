@@ -10,7 +10,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, NewVmSize
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.translate import tr
 from hvgui.requests.capacity_options import CapacityOption, NewVmsOption, NodesOption, OptionWish
 

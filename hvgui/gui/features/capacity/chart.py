@@ -17,11 +17,11 @@ from hvgui.cluster.values.calendar import MONTH_DAYS, format_date, format_month
 from hvgui.gui.cards.painted_chart import write
 from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.graphs.axes import Quantity, labels_in_one_unit, scale_for
+from hvgui.gui.graphs.chart_parts.legend import Legend
 from hvgui.gui.graphs.colors import ColorRole, fill_color, grid_color, line_color
 from hvgui.gui.graphs.graph import GraphTable, TableCell
-from hvgui.gui.graphs.legend import Legend
-from hvgui.gui.graphs.painted_graph import PaintedGraph
-from hvgui.gui.graphs.plot import LINE_WIDTH, LineStyle
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
+from hvgui.gui.graphs.plotting.plot import LINE_WIDTH, LineStyle
 from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr

@@ -16,7 +16,7 @@ from hvgui.gui.cards.panels import Panel
 from hvgui.gui.features.capacity.chart import MIN_HEIGHT, SAME_LOOK, CapacityChart, has_same_use
 from hvgui.gui.features.capacity.details_view import DetailsView
 from hvgui.gui.features.capacity.use_bars import UseBar, UseBars
-from hvgui.gui.graphs.legend import Legend
+from hvgui.gui.graphs.chart_parts.legend import Legend
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr

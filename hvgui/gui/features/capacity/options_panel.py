@@ -9,7 +9,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.gui.cards.panels import Panel, ShareBar
 from hvgui.gui.features.capacity.answers import CapacityAnswers
 from hvgui.gui.features.capacity.options_table import OptionsTable
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, link_button, vbox

@@ -24,7 +24,7 @@ from hvgui.gui.features.capacity.dialogs import option_page, question_page
 from hvgui.gui.features.capacity.options_panel import OptionsPanel
 from hvgui.gui.features.capacity.page_answer import page_answer
 from hvgui.gui.model.bridge import WantedRehearsal, why_refused
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.accessibility import keep_space

@@ -18,7 +18,7 @@ from hvgui.gui.cards.painted_chart import PictureSpot, write
 from hvgui.gui.features.capacity.chart import MIN_HEIGHT
 from hvgui.gui.graphs.colors import ColorRole, grid_color, line_color
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 

@@ -19,8 +19,9 @@ from hvgui.gui.features.health.checked_list import CheckedList
 from hvgui.gui.features.health.finding_row import HealthRow, RowState
 from hvgui.gui.features.health.fixes import LabFixes, MadeFix
 from hvgui.gui.features.health.only_in_lab import OnlyInLabRow
+from hvgui.gui.model.futures import result_if_ready
 from hvgui.gui.model.health import HealthMonitor
-from hvgui.gui.model.scheduling import result_if_ready, timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.icons import icon

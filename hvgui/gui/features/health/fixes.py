@@ -10,7 +10,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.runbook.steps import NO_STEPS
 from hvgui.gui.model.bridge import Bridge, why_refused
-from hvgui.gui.model.scheduling import result_if_ready
+from hvgui.gui.model.futures import result_if_ready
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import CommandMark, Receipt
 from hvgui.requests.health.report import FixTrial, HealthFinding

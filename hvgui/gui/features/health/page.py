@@ -30,7 +30,8 @@ from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import SourceMark, source_marks
 from hvgui.gui.model.objects import Kind, Ref, san_ref, vm_ref
-from hvgui.gui.model.scheduling import Slices, soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.model.votes import count_votes
@@ -104,7 +105,7 @@ class HealthPage(QWidget):
         self._inputs: tuple[BasisLine, ...] | None = None
         self._are_marks_old = True
         self._finding_marks = Slices("find sources", self)
-        self._soon = soon("refresh health", self, self.refresh)
+        self._soon = DeferredCall("refresh health", self, self.refresh)
         self._tab_bar = tab_bar
         self._stops: list[QWidget] = []
         self.switch.chosen.connect(self._on_part_chosen)

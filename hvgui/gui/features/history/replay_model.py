@@ -13,7 +13,7 @@ from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.translate import tr
 from hvgui.lab.replay.advice import Precaution, ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayOutcome, ReplayQuestion
 

@@ -38,7 +38,7 @@ from hvgui.gui.features.history.timeline_marks import (
     whole,
 )
 from hvgui.gui.features.history.timeline_painting import TimelinePainter, height_for, small_font
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.terms import clock_seconds, clock_text
 from hvgui.gui.model.undo import UndoController, branch_of, shown_branch
 from hvgui.gui.style.accessibility import set_accessible_role

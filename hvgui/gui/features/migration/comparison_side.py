@@ -30,16 +30,17 @@ from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.features.migration.migrate.sentences import rating_of
 from hvgui.gui.graphs.axes import AxisScale, Clock, Quantity, scale_for
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.migration_drawing import (
     forecast_series,
     pause_bands,
     stall_bands,
 )
-from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended
-from hvgui.gui.graphs.plot import EMPTY_LINE, Drawing, Line, ShadedBand
-from hvgui.gui.graphs.recordings import StallSpan, StreamTrack
+from hvgui.gui.graphs.plotting.plot import Drawing, ShadedBand
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.migration_series import MigrationSeries, series_of_ended
+from hvgui.gui.measurements.recordings import StallSpan, StreamTrack
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.labels.figures import has_assumed_link
 from hvgui.gui.model.labels.states import TASK_KINDS

@@ -21,7 +21,7 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.painted_chart import write
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.style.painting import draw_line, line_pen
 from hvgui.gui.style.theme import colors

@@ -20,8 +20,8 @@ from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.panels import Panel
-from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.painted.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.labels.states import TASK_KINDS

@@ -36,7 +36,7 @@ from hvgui.exchange.tables.table import ListedInventory, ListedVm
 from hvgui.gui.features.new_lab.create_lab.storage import drive_size_field
 from hvgui.gui.features.new_lab.import_table_columns import ColumnsPage, largest_text, totals_text
 from hvgui.gui.features.new_lab.sizing_panel import SizingPanel, sizing_rating, sizing_sentence
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, WrappedLabel, enable_unless, vbox
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
@@ -138,7 +138,7 @@ class VmSelectionPage(AnswerPage):
         self.next_text = tr("&Next")
         self.cancel_text = tr("Cancel")
         self.changed.connect(self._show_answer)
-        self._recheck_soon = soon("listed vms", self, self.recheck)
+        self._recheck_soon = DeferredCall("listed vms", self, self.recheck)
         self.tree.itemChanged.connect(lambda *_: self._recheck_soon.start())
         for field in (self.with_off, self.with_templates):
             field.changed.connect(self._hide_others)
@@ -254,7 +254,7 @@ class TargetPage(AnswerPage):
         )
         self.cancel_text = tr("Cancel")
         self.next_text = tr("&Create")
-        self._calculate_soon = soon("sizing", self, self._calculate)
+        self._calculate_soon = DeferredCall("sizing", self, self._calculate)
         self.changed.connect(self._calculate_soon.start)
         self._proposal: Proposal | None = None
         self._proposed_count = new.count

@@ -28,7 +28,7 @@ from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.model.labels.validation import counted_verdicts
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, node_ref, san_ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation

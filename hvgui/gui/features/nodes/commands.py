@@ -15,7 +15,7 @@ from hvgui.gui.commands.lazy_dialogs import DialogOpener, OpenMode, Steps, calls
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.scheduling import importing_in_parts
+from hvgui.gui.model.scheduling.stepwise_import import importing_in_parts
 from hvgui.gui.style.translate import tr
 from hvgui.requests.bases import NodeRequest
 from hvgui.requests.core.request import Request

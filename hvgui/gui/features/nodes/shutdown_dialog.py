@@ -20,7 +20,6 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
-from hvgui.gui.graphs.plot import EMPTY_LINE
 from hvgui.gui.jobs.answers import problem_remarks
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import whole_time
@@ -30,6 +29,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.views import GraphView, plain_curve, work_span
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.moves.remaining import Drop, falling_line

@@ -5,8 +5,8 @@ from __future__ import annotations
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.features.overview.small_graphs import STYLES, ClusterTotals, Total
-from hvgui.gui.graphs.metric_panels import MetricsPanel, usual_lines
-from hvgui.gui.graphs.plot import ChartStyle
+from hvgui.gui.graphs.pages.metric_panels import MetricsPanel, usual_lines
+from hvgui.gui.graphs.plotting.plot import ChartStyle
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.style.translate import tr

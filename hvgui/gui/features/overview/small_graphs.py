@@ -31,7 +31,7 @@ from hvgui.gui.cards.card_style import CardStyle
 from hvgui.gui.cards.graph_card import GraphCard
 from hvgui.gui.cards.layout import GAP
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.graphs.ring_buffers import GAP_SECONDS, RowRing, Series, gap_moments, with_breaks
+from hvgui.gui.measurements.ring_buffers import GAP_SECONDS, RowRing, Series, gap_moments, with_breaks
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView, is_unavailable
 from hvgui.gui.model.labels.figures import is_sample_assumed

@@ -21,7 +21,8 @@ from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref, node_ref
-from hvgui.gui.model.scheduling import Pacing, soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
@@ -82,9 +83,9 @@ class OverviewTab(PageBackground):
         self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOR_SETTING), TileColoring.CPU)
         self.color_chooser.show_colouring(self.cards.lab.colouring)
         # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
-        self._catch_up_soon = soon("fill overview", self, self._refresh)
-        self._node_soon = soon("fill node", self, self._refresh_node)
-        self._soon = soon("refresh overview", self, self._refresh)
+        self._catch_up_soon = DeferredCall("fill overview", self, self._refresh)
+        self._node_soon = DeferredCall("fill node", self, self._refresh_node)
+        self._soon = DeferredCall("refresh overview", self, self._refresh)
         self._connect()
 
     def _connect(self) -> None:

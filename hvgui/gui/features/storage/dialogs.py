@@ -19,8 +19,8 @@ from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.command import LUN, SAN
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
-from hvgui.gui.graphs.bar_chart import ChartBar
-from hvgui.gui.graphs.form_bars import bars_beside, form_bar
+from hvgui.gui.graphs.painted.bar_chart import ChartBar
+from hvgui.gui.graphs.painted.form_bars import bars_beside, form_bar
 from hvgui.gui.model.labels.storage import use_text
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref

@@ -12,7 +12,7 @@ from hvgui.cluster.values.calendar import DAY_NS, Calendar
 from hvgui.gui.cards.card_style import CENTER, write
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.style.translate import tr
 from hvgui.requests.failover_rules.usual_peak import hourly
 

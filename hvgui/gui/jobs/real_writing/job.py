@@ -8,11 +8,11 @@ from hvgui.cluster.results.metrics import MeasuredDisks
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.jobs.job import D, Job
 from hvgui.gui.jobs.real_writing.neighbors import NeighborWait, find_neighbors
 from hvgui.gui.jobs.real_writing.written import PlannedWrite, WrittenSoFar
 from hvgui.gui.jobs.views import SECONDS_BEFORE
+from hvgui.gui.measurements.history import history_of
 from hvgui.lab.messages.step_progress import StepProgress
 
 if TYPE_CHECKING:

@@ -12,7 +12,7 @@ from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.gui.cards.card_style import LEFT, RIGHT, box, faded, text_width, write
 from hvgui.gui.cards.painted_chart import PictureSpot
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.jobs.refusals.candidates import RoomCandidate
 from hvgui.gui.style.translate import tr
 

@@ -19,7 +19,7 @@ from hvgui.gui.commands.command import Command
 from hvgui.gui.features.vms.commands import SHUT_DOWN
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.settings.page import Row, SettingsPage
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.icons import icon, pixmap

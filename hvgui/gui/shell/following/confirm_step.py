@@ -14,7 +14,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.exchange.recording.step_records import REVERTING_KINDS
 from hvgui.gui.model.labels.following import age_text
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.shell.following.allow_changes import AllowChanges
 from hvgui.gui.shell.following.difference_table import DifferenceTable
 from hvgui.gui.shell.following.step_answer import describe_proposal, verdict_afterward

@@ -30,7 +30,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.cluster.results.tones import Ink
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.shell.help.spelling import Vocabulary
 from hvgui.gui.style.accessibility import KeepsFocus
 from hvgui.gui.style.screen_fit import shrink_to_screen

@@ -18,7 +18,7 @@ from hvgui.gui.commands.availability import availability_of, missing_feature_rea
 from hvgui.gui.commands.command import Command, CommandPage, MenuEntry, chosen, is_left_out
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.help.guide import GuideSearch
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_registry import CommandRegistry

@@ -14,7 +14,9 @@ from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import is_assembling
 from hvgui.gui.model.objects import machine_of
-from hvgui.gui.model.scheduling import Pacing, Slices, soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
+from hvgui.gui.model.scheduling.pacing import Pacing
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR, MENUS_OF_CLUSTER
@@ -134,7 +136,7 @@ class CommandRegistry(QObject):
         self.context = context
         self.checker = AvailabilityChecker(context, self)
         self._planning = Slices("plan a command", self)
-        self._refresh_soon = soon("refresh commands", self, self.refresh)
+        self._refresh_soon = DeferredCall("refresh commands", self, self.refresh)
         self._shows_availability = False
         """False until the first refresh, because commands ask the window, which is still being built."""
         self._menus: dict[str, QMenu] = {}

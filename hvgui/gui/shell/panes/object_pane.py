@@ -17,7 +17,7 @@ from hvgui.gui.details.pane import DetailsPane
 from hvgui.gui.details.state_line import StateLine, state_line
 from hvgui.gui.details.status_line import StatusLine
 from hvgui.gui.model.objects import Kind, Ref, are_all_vms, existing_refs
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.tree_text import cell_icon, cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_menus import is_relevant

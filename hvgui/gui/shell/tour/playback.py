@@ -8,7 +8,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.records.tasks import Task
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.shell.tour.stage import TourStage
 from hvgui.gui.shell.tour.steps import TourStep
 
@@ -33,7 +33,7 @@ class StepPlayback(QObject):
         self._awaits_draft = self._uses_job
         self._awaited_task = step.ends_with
         self._speed_before: float | None = None
-        self._follow_soon = soon("follow the tour's job", self, self._follow_job)
+        self._follow_soon = DeferredCall("follow the tour's job", self, self._follow_job)
         self._connections = [bridge.tasks_ended.connect(self._note_tasks)]
 
     def begin(self) -> None:

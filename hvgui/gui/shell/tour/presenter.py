@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.shell.tour.bookmarks import StepBookmarks
 from hvgui.gui.shell.tour.changes import TourChanges
 from hvgui.gui.shell.tour.chapters import CHAPTERS, OVERVIEW
@@ -63,12 +63,12 @@ class TourPresenter(QObject):
         self._bookmarks.undone.connect(self._note_undone)
         self.undone_of_user: list[CommandMark] = []
         """The user's own changes that were undone on the way to this step."""
-        self._arrive_soon = soon("arrive at the previous step", self, self._arrive_back)
+        self._arrive_soon = DeferredCall("arrive at the previous step", self, self._arrive_back)
         self.changed.connect(self._arrive_soon.start)
         self._awaits_bookmark = False
         self._catching_up_at: int | None = None
         """The number of an earlier step that is hurried through, because the wanted one builds on it."""
-        self._catch_up_soon = soon("catch up with the tour", self, self._catch_up)
+        self._catch_up_soon = DeferredCall("catch up with the tour", self, self._catch_up)
         self._command_when_suspended = 0
         self._preparation: StepPreparation | None = None
         self._playback: StepPlayback | None = None

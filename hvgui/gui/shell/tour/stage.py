@@ -150,7 +150,7 @@ class TourStage:
 
     def propose_span(self, seconds: float | None) -> None:
         """Set the time span that the graphs of pages open with, or with None leave it to the user."""
-        from hvgui.gui.graphs.history import history_of  # noqa: PLC0415  the lab's first paint doesn't need it
+        from hvgui.gui.measurements.history import history_of  # noqa: PLC0415  the lab's first paint doesn't need it
 
         history_of(self._bridge).proposed_span_seconds = seconds
 

@@ -26,7 +26,7 @@ from hvgui.cluster.results.tones import Drawing
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.gui.model.looks.any_object import look_of
 from hvgui.gui.model.objects import Kind, Ref, node_ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.layout_items import add_layout

@@ -10,7 +10,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion, ReleaseCourse
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.features.analysis.release_comparison import interruptions_text, release_answer, release_bars
-from hvgui.gui.graphs.bar_chart import BarChart, BarStyle
+from hvgui.gui.graphs.painted.bar_chart import BarChart, BarStyle
 from hvgui.lab.forecasts.comparisons import simulate_on_release
 from tests.harness.answers.replayed_outages import cluster_with, vm_on
 from tests.harness.clusters.small_cluster import small_record

@@ -30,10 +30,10 @@ from hvgui.gui.features.migration.comparison_side import (
 from hvgui.gui.features.migration.migrate.figures import compare
 from hvgui.gui.features.migration.migrate.sentences import brief_before
 from hvgui.gui.features.overview.drops import with_forecast
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.migration_series import series_of_ended
-from hvgui.gui.graphs.plot import value_at
-from hvgui.gui.graphs.recordings import StreamTrack
+from hvgui.gui.graphs.plotting.plot import value_at
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.migration_series import series_of_ended
+from hvgui.gui.measurements.recordings import StreamTrack
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.lab.messages.frames import Frame, Pace, Span

@@ -27,7 +27,7 @@ from hvgui.gui.features.migration.migrate.answer import figures_of
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison
 from hvgui.gui.features.migration.migrate.target_notes import steady_order
-from hvgui.gui.graphs.history import history_of
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.widgets.following_band import add_band

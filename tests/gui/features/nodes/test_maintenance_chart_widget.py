@@ -82,5 +82,5 @@ def test_present_and_stale_state_are_painted(chart: MaintenanceChart) -> None:
 def test_skipping_marks_out_of_sight_changes_no_pixel(chart: MaintenanceChart, monkeypatch: pytest.MonkeyPatch) -> None:
     strips = [QRect(0, top, chart.width(), 20) for top in range(0, chart.height() - 20, 37)]
     painted = [chart.grab(strip).toImage() for strip in strips]
-    monkeypatch.setattr("hvgui.gui.graphs.mark_painter._is_between", lambda *_: True)
+    monkeypatch.setattr("hvgui.gui.graphs.painted.mark_painter._is_between", lambda *_: True)
     assert painted == [chart.grab(strip).toImage() for strip in strips]

@@ -26,9 +26,9 @@ from hvgui.engine.state.world import Silent, World
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.details.tiles import trends
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.metric_panels import LunPanel, MetricsPanel, NodePanel, SanPanel, VmPanel, VolumePanel
-from hvgui.gui.graphs.node_memory import stack_of
+from hvgui.gui.graphs.pages.metric_panels import LunPanel, MetricsPanel, NodePanel, SanPanel, VmPanel, VolumePanel
+from hvgui.gui.graphs.pages.node_memory import stack_of
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.lab.running.session import Session

@@ -11,7 +11,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.details.tiles import tiles
 from hvgui.gui.features.overview.small_graphs import SmallGraphs
-from hvgui.gui.graphs.metric_panels import SummaryGraphs
+from hvgui.gui.graphs.pages.metric_panels import SummaryGraphs
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.tree_text import cell_icon
 from hvgui.gui.shell.menus.all_commands import BY_ID

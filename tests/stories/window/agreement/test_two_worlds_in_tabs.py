@@ -13,7 +13,7 @@ from PySide6.QtWidgets import QAbstractButton, QApplication, QTabWidget, QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.features.migration.comparison import MigrationComparison
-from hvgui.gui.graphs.history import last_migration
+from hvgui.gui.measurements.history import last_migration
 from hvgui.gui.model import objects
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref

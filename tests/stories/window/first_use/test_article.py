@@ -35,7 +35,7 @@ from hvgui.gui.features.vms.import_export.export_dialog import ExportDialog
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
-from hvgui.gui.graphs.node_memory import HostMemoryPanel
+from hvgui.gui.graphs.pages.node_memory import HostMemoryPanel
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog

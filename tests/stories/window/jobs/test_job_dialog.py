@@ -16,12 +16,12 @@ from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.sent_answer import describe_sent
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.theme import colors
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox

@@ -20,7 +20,7 @@ from hvgui.gui.features.balancing.automatic.stage_card import paint_number
 from hvgui.gui.graphs.axes import ticks_around_now
 from hvgui.gui.graphs.colors import ColorRole, grid_color, line_color
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.model.labels.balancing import share_text, span_text
 from hvgui.gui.style.painting import draw_line, line_pen
 from hvgui.gui.style.translate import tr

@@ -14,7 +14,7 @@ from hvgui.cluster.results.metrics import RESOURCE_ROW
 from hvgui.cluster.rules.balancers import balances_itself
 from hvgui.cluster.rules.knowledge.assumed_figures import CPU_USAGE, MEMORY_IN_USE, rests_on_stand_in
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.graphs.history import history_of
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:

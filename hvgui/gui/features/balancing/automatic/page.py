@@ -30,7 +30,7 @@ from hvgui.gui.features.balancing.automatic.stages import stages_of
 from hvgui.gui.features.balancing.automatic.story import story_of
 from hvgui.gui.model.labels.balancing import RESOURCES
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import (

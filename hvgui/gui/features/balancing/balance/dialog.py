@@ -21,7 +21,7 @@ from hvgui.gui.features.balancing.balance.load_graphs import draw_spread, draw_t
 from hvgui.gui.features.balancing.balance.moves import moves_of
 from hvgui.gui.features.balancing.node_loads import LoadRequester, loads_detail
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.graphs.export import copy_picture
+from hvgui.gui.graphs.exporting.export import copy_picture
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.lookup import jobs_in

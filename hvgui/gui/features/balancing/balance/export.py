@@ -13,7 +13,7 @@ from hvgui.gui.cards.painting import paint_cards
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.balancing.balance.moves import moves_of
-from hvgui.gui.graphs.export import save_painting
+from hvgui.gui.graphs.exporting.export import save_painting
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.moves.rows import row_of
 

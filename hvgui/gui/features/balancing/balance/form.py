@@ -22,7 +22,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation, Label, WrappedLabel, link_button

@@ -14,9 +14,9 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
-from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
 from hvgui.gui.model.labels.balancing import RESOURCES, share_text
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.states import metric_value

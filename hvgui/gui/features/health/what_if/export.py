@@ -20,7 +20,7 @@ from hvgui.gui.cards.panels import page_color
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.health.what_if.answer import case_sentence
 from hvgui.gui.features.health.what_if.run import StudyRun
-from hvgui.gui.graphs.export import save_painting
+from hvgui.gui.graphs.exporting.export import save_painting
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView

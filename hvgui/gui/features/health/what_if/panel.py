@@ -33,7 +33,7 @@ from hvgui.gui.features.health.what_if.picture import CasePicture
 from hvgui.gui.features.health.what_if.run import StudyRun
 from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.objects import Kind, Ref, node_ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView

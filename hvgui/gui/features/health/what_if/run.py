@@ -11,7 +11,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome, WhatIfReport
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -17,7 +17,7 @@ from hvgui.gui.features.history.incidents.entries import EntryTexts, IncidentEnt
 from hvgui.gui.features.history.incidents.evidence import EvidenceList
 from hvgui.gui.features.history.incidents.moments import clock_of_incident, happened_so_far, reading_remark
 from hvgui.gui.features.history.replay_panel import ReplayPanel
-from hvgui.gui.graphs.incident_chart import IncidentChartView
+from hvgui.gui.graphs.painted.incident_chart import IncidentChartView
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.recovery_query import RecoveryQuery
 from hvgui.gui.style.accessibility import keep_space

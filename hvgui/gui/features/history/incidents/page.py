@@ -15,7 +15,7 @@ from hvgui.gui.features.history.incidents.entries import QUIET, UNPLACED, Incide
 from hvgui.gui.features.history.incidents.entry_list import IncidentList
 from hvgui.gui.features.history.incidents.moments import moments_of
 from hvgui.gui.model.cluster_view import REFRESH_MS, ClusterView
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.terms import local_ns
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr

@@ -9,7 +9,7 @@ from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.incident_report import incidents_html
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.history.incidents.moments import clock_of, happened_so_far
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.terms import local_time
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at

@@ -21,7 +21,7 @@ from hvgui.gui.features.history.incidents.windows_event_model import (
 )
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.newest_first import ListTools

@@ -16,8 +16,8 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.graphs.live_chart import Curve, LiveChart, with_mark_in_legend
-from hvgui.gui.graphs.pass_chart import PLOT_HEIGHT, PassBar, PassChart
-from hvgui.gui.graphs.route_picture import RoutePicture
+from hvgui.gui.graphs.painted.pass_chart import PLOT_HEIGHT, PassBar, PassChart
+from hvgui.gui.graphs.painted.route_picture import RoutePicture
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, switch_button

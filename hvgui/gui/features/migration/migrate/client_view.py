@@ -17,8 +17,8 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.painted_chart import PaintedChart, write
-from hvgui.gui.graphs.client_video import SIZE, PlayedVideo, paint_landscape, played_video
 from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.graphs.painted.client_video import SIZE, PlayedVideo, paint_landscape, played_video
 from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.migration import SWITCHING_OVER
 from hvgui.gui.style.painting import line_pen

@@ -9,12 +9,12 @@ import numpy as np
 
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_drawing import series_of
 from hvgui.gui.graphs.migration_scene import MigrationScene, metrics_of
-from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line
-from hvgui.gui.graphs.recordings import MARKS, MigrationRecording
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.migration_series import MigrationSeries, series_of_ended
+from hvgui.gui.measurements.recordings import MARKS, MigrationRecording
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

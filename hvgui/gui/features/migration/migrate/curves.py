@@ -14,13 +14,14 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.migration.comparison_side import forecast_stream
 from hvgui.gui.features.migration.migrate.course import MigrationCourse, merged
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import GraphHistory
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.graphs.migration_drawing import pause_bands
 from hvgui.gui.graphs.migration_scene import metrics_of, step_moments
-from hvgui.gui.graphs.migration_series import MigrationSeries
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
-from hvgui.gui.graphs.recordings import DIRTY, TIME
+from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.measurements.history import GraphHistory
+from hvgui.gui.measurements.migration_series import MigrationSeries
+from hvgui.gui.measurements.recordings import DIRTY, TIME
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 

@@ -25,13 +25,13 @@ from hvgui.gui.features.migration.migrate.job import SOME_OF_THEM, MigrateJob
 from hvgui.gui.features.migration.migrate.page import MigratePage, title_of
 from hvgui.gui.features.migration.migrate.refused_plan import find_fix, refusal_of
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.refusals.refusal import RefusedRequest
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.migration import Migration, PlannedMigration, SlowMotion

@@ -16,7 +16,7 @@ from hvgui.gui.commands.availability import FEW
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.migration import Migration, MigrationChoices, PlannedMigration, cpu_shares, planning
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling.slices import Slices
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -29,14 +29,15 @@ from hvgui.gui.features.migration.migrate.speed import shrinking_text
 from hvgui.gui.features.migration.migrate.steady_labels import label_bars, label_blackout, label_steps
 from hvgui.gui.graphs.axes import steady_span
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
 from hvgui.gui.graphs.migration_drawing import (
     stall_bands,
 )
 from hvgui.gui.graphs.migration_scene import MigrationScene, steps_in_words
-from hvgui.gui.graphs.pass_chart import bars_of, with_forecast
-from hvgui.gui.graphs.plot import Line, ShadedBand
+from hvgui.gui.graphs.painted.pass_chart import bars_of, with_forecast
+from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.gui.model.steady_times import SteadyTimes
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep

@@ -15,10 +15,11 @@ from hvgui.cluster.values.units import format_bytes, format_percent, format_seco
 from hvgui.exchange.recording.events import FixedForecast, JobOutcome
 from hvgui.gui.features.migration.migrate.sentences import blackout_figure
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.pass_chart import PassBar
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand
+from hvgui.gui.graphs.painted.pass_chart import PassBar
+from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.jobs.figures import time_left, whole_time
 from hvgui.gui.jobs.phase import phase_of_task
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.model.followed_job_texts import compared_with_forecast
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import step_titles

@@ -20,11 +20,11 @@ from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.measured_migration import MeasuredMigration
 from hvgui.gui.features.migration.migrate.several_vms import moves_of, vm_worth_showing
 from hvgui.gui.features.migration.migrate.speed import network_names
-from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.labels.vms import is_last_known, node_name, vm_status
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.style.translate import tr

@@ -10,7 +10,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.migration_scene import MigrationScene
-from hvgui.gui.graphs.route_picture import Leg, Station
+from hvgui.gui.graphs.painted.route_picture import Leg, Station
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.translate import tr

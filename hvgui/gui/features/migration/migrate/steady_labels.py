@@ -8,9 +8,9 @@ from dataclasses import replace
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.graphs.migration_series import MigrationSeries
-from hvgui.gui.graphs.pass_chart import PassBar
-from hvgui.gui.graphs.plot import ShadedBand
+from hvgui.gui.graphs.painted.pass_chart import PassBar
+from hvgui.gui.graphs.plotting.plot import ShadedBand
+from hvgui.gui.measurements.migration_series import MigrationSeries
 from hvgui.gui.model.steady_times import SteadyTimes
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep, StepState

@@ -22,7 +22,7 @@ from hvgui.gui.features.new_lab.create_lab.form import LabForm
 from hvgui.gui.features.new_lab.create_lab.preview_workers import PreviewWorkers
 from hvgui.gui.features.new_lab.create_lab.wiring import WiringPicture
 from hvgui.gui.model.live_query import LiveQuery, no_answer
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
     enable_unless,

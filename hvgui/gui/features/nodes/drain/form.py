@@ -15,7 +15,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.style.translate import tr, translated

@@ -17,9 +17,9 @@ from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartPath
 from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, NightChart, night_chart_in_steps
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
-from hvgui.gui.graphs.report_chart import ReportChart, SpotIndex
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.graphs.painted.mark_painter import MarkPainter, measure_in
+from hvgui.gui.graphs.painted.report_chart import ReportChart, SpotIndex
+from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.style.translate import tr
 
 _MIN_WIDTH = 420

@@ -9,7 +9,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, MaintenanceForecast
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError

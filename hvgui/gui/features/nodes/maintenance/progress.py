@@ -15,7 +15,7 @@ from hvgui.gui.features.nodes.maintenance.node_progress import turns_of
 from hvgui.gui.graphs.axes import Quantity, steady_span
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
-from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.moves.remaining import Drop, falling_line, remaining_count
 from hvgui.gui.style.translate import tr

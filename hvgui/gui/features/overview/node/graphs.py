@@ -21,8 +21,8 @@ from hvgui.gui.graphs.card_lines import (
     recent_part,
     roomy_top,
 )
-from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.ring_buffers import Series
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.model.labels.nodes import is_load_unknown

@@ -16,8 +16,8 @@ from hvgui.cluster.rules.vms.guests import GuestDisk, guest_disks, is_linux
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import GraphHistory
-from hvgui.gui.graphs.plot import Line
+from hvgui.gui.measurements.history import GraphHistory
+from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import DiskMetric
 

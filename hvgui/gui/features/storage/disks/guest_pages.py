@@ -14,8 +14,8 @@ from hvgui.cluster.rules.vms.guests import GuestDisk, free_letters
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.graphs.bar_chart import ChartBar
-from hvgui.gui.graphs.form_bars import bars_beside, form_bar
+from hvgui.gui.graphs.painted.bar_chart import ChartBar
+from hvgui.gui.graphs.painted.form_bars import bars_beside, form_bar
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE
 from hvgui.gui.widgets.forms.choices import Choice

@@ -24,7 +24,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.painted_chart import PictureSpot
 from hvgui.gui.graphs.colors import ColorRole, stack_color, tint_color
 from hvgui.gui.graphs.graph import GraphTable
-from hvgui.gui.graphs.painted_graph import PaintedGraph
+from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr

@@ -19,8 +19,8 @@ from hvgui.cluster.rules.storage.thin_volumes import why_not_thin
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.graphs.bar_chart import ChartBar
-from hvgui.gui.graphs.form_bars import bars_beside, form_bar
+from hvgui.gui.graphs.painted.bar_chart import ChartBar
+from hvgui.gui.graphs.painted.form_bars import bars_beside, form_bar
 from hvgui.gui.model.labels.pool_states import LOSS_TITLES
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.style.translate import tr

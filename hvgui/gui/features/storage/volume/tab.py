@@ -18,12 +18,12 @@ from hvgui.gui.cards.panels import PageBackground, Panel
 from hvgui.gui.features.storage.volume.busy_list import BusyList
 from hvgui.gui.features.storage.volume.graphs import VolumeGraphs
 from hvgui.gui.features.storage.volume.traffic import StorageTraffic, TrafficMeter
-from hvgui.gui.graphs.history import history_of
+from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.figures import is_latency_assumed
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.storage_paths import lun_reach, volume_reach
 from hvgui.gui.space.storage_paths_picture import StoragePathsPicture

@@ -14,7 +14,7 @@ from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.import_export.export_files import ExportedFilesPanel
 from hvgui.gui.features.vms.import_export.export_form import ExportForm
 from hvgui.gui.features.vms.import_export.export_job import ExportJob
-from hvgui.gui.graphs.route_picture import Leg, RoutePicture, Station
+from hvgui.gui.graphs.painted.route_picture import Leg, RoutePicture, Station
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind

@@ -17,7 +17,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
 from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
-from hvgui.gui.graphs.bar_chart import CapacityBar
+from hvgui.gui.graphs.painted.bar_chart import CapacityBar
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import space_figures, speed_figures, time_figures
 from hvgui.gui.jobs.load_views import writing_views

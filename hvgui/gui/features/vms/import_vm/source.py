@@ -22,7 +22,7 @@ from hvgui.gui.features.vms.import_vm.contents import ExportReader, checked_vms,
 from hvgui.gui.features.vms.import_vm.example_export import example_vm
 from hvgui.gui.features.vms.import_vm.plan import Source, file_problems, vm_of
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr

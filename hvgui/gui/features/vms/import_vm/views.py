@@ -11,7 +11,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.steps import is_generalized
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.plot import ShadedBand
+from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.jobs.load_views import copy_views
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.storage_contention import lun_of

@@ -16,8 +16,9 @@ from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
 from hvgui.gui.graphs.axes import AxisOrigin, Quantity, Ticks
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart
-from hvgui.gui.graphs.plot import Drawing, Line, ShadedBand
+from hvgui.gui.graphs.plotting.plot import Drawing, ShadedBand
 from hvgui.gui.jobs.views import Span
+from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.demand_course import calculate_course, choose_span
 from hvgui.requests.checks.memory_shortage import has_weekdays, is_limit_assumed, name_peak

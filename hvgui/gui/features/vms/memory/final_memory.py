@@ -16,7 +16,7 @@ from hvgui.cluster.rules.vms.dynamic_memory import (
     takes_part,
     target_bytes,
 )
-from hvgui.gui.graphs.plot import Line
+from hvgui.gui.measurements.ring_buffers import Line
 from hvgui.requests.checks.storage_checks import memory_file_room
 
 NOTICEABLE_SHARE = 0.06

@@ -26,16 +26,16 @@ from hvgui.gui.features.vms.memory.lower_views import LowerViews
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook
 from hvgui.gui.features.vms.memory.wait_note import WaitNote
 from hvgui.gui.graphs.axes import Quantity
-from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.graphs.chart import share_time_axis
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
-from hvgui.gui.graphs.metric_history import StoredMetrics
-from hvgui.gui.graphs.node_memory import stack_of
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand, value_at
-from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.graphs.pages.node_memory import stack_of
+from hvgui.gui.graphs.painted.bar_chart import CapacityBar
+from hvgui.gui.graphs.plotting.plot import ShadedBand, value_at
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.measurements.metric_history import StoredMetrics
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line, Series
 from hvgui.gui.model.followed_job_texts import jobs_of
 from hvgui.gui.model.labels.figures import is_sample_assumed
 from hvgui.gui.style.translate import tr

@@ -19,7 +19,7 @@ from hvgui.gui.features.vms.memory.final_memory import (
     is_steady_from,
 )
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, MemoryOutlook
-from hvgui.gui.graphs.plot import Line
+from hvgui.gui.measurements.ring_buffers import Line
 
 
 class ForecastLines(NamedTuple):

@@ -24,7 +24,7 @@ from hvgui.gui.features.vms.memory.final_memory import (
     can_reach,
     find_lasting_target,
 )
-from hvgui.gui.graphs.plot import EMPTY_LINE, Line
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.model.job_forecast import JobForecast
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.style.translate import tr

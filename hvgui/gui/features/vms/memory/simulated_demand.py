@@ -31,7 +31,7 @@ from hvgui.gui.features.vms.memory.final_memory import (
 )
 from hvgui.gui.features.vms.memory.outlook import BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.features.vms.memory.wait_note import is_any_job_running, skip_wait
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr

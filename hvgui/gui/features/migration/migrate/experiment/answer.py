@@ -28,7 +28,7 @@ from hvgui.gui.features.migration.migrate.figures import whole_seconds
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.features.migration.migrate.sentences import WHERE_TIME_GOES, blackout_figure, forecast_blackout_text
 from hvgui.gui.features.migration.migrate.speed import shrinking_text
-from hvgui.gui.graphs.client_video import PlayedVideo
+from hvgui.gui.graphs.painted.client_video import PlayedVideo
 from hvgui.gui.jobs.figures import whole_time
 from hvgui.gui.jobs.unknowns import with_unknowns
 from hvgui.gui.model.labels.figures import has_assumed_link

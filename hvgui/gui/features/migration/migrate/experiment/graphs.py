@@ -24,10 +24,11 @@ from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LiveChart, until_moment
 from hvgui.gui.graphs.migration_drawing import pause_bands, stall_bands
 from hvgui.gui.graphs.migration_scene import metrics_of
-from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended
-from hvgui.gui.graphs.pass_chart import PassBar, bars_of
-from hvgui.gui.graphs.plot import EMPTY_LINE, Drawing, Line, ShadedBand
-from hvgui.gui.graphs.recordings import MigrationRecording
+from hvgui.gui.graphs.painted.pass_chart import PassBar, bars_of
+from hvgui.gui.graphs.plotting.plot import Drawing, ShadedBand
+from hvgui.gui.measurements.migration_series import MigrationSeries, series_of_ended
+from hvgui.gui.measurements.recordings import MigrationRecording
+from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.model.steady_times import SteadyTimes
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.migration_experiment import ExperimentForecast, MigrationConditions, MigrationRoute

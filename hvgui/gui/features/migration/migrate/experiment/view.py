@@ -25,7 +25,7 @@ from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.jobs.copy_result import CopyResultButton, ResultCaption, caption_result
 from hvgui.gui.jobs.refusals.veil import Veil
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
 from hvgui.gui.style.translate import counted, tr
@@ -69,7 +69,7 @@ class ExperimentView(QWidget):
         self._job = job
         self._drawn: ExperimentForecast | None = None
         self.experiment = Experiment(job.bridge, route, self)
-        self._draw_soon = soon("draw experiment", self, self._draw)
+        self._draw_soon = DeferredCall("draw experiment", self, self._draw)
         self.form_area = scrolled(self._build_form(), self)
         sides = hbox(self.form_area, (self._build_answer(), 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), self._build_buttons(), margins=0, spacing=0))

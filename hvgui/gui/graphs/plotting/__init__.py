@@ -1,0 +1,1 @@
+"""Draws lines, bands and their labels with pyqtgraph. Begin with `plot`."""
