@@ -14,7 +14,7 @@ from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.details.job_kinds import MEMORY_JOB, adopt_work
-from hvgui.gui.jobs.lookup import LINE_JOB_OBJECT_NAME, jobs_in
+from hvgui.gui.jobs.open_jobs import Owner, open_jobs_of
 
 if TYPE_CHECKING:
     from hvgui.cluster.results.brief import Brief
@@ -31,7 +31,7 @@ def line_jobs_of(bridge: Bridge) -> StatusLineJobs:
 class StatusLineJobs(QObject):
     """Finds the job of some work for the status line.
 
-    A job that a dialog has had is *kept* (`jobs_in`). One that is adopted here is only known to the line until a dialog
+    A job that a dialog has had is *kept* (`Owner`). One that is adopted here is only known to the line until a dialog
     takes it over, and gives way to a kept one. So it's no harm if work arrives before its receipt, and clicking
     through VMs displaces no kept job.
     """
@@ -42,8 +42,7 @@ class StatusLineJobs(QObject):
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
         self._bridge = bridge
-        self._adopted: dict[object, Job[Any]] = {}
-        self._adopted_in = bridge.cluster
+        self._open_jobs = open_jobs_of(bridge)
         self._read: set[Job[Any]] = set()
         self._followed: set[Job[Any]] = set()
         self._answers: dict[Job[Any], Brief] = {}
@@ -55,7 +54,7 @@ class StatusLineJobs(QObject):
         """Return the kept jobs that were sent, the latest first. They know nothing of a moment in the past."""
         if self._bridge.is_in_past:
             return []
-        return [job for job in jobs_in(self._bridge)[::-1] if job.parts and not job.has_lost_its_vms]
+        return [job for job in self._open_jobs.kept()[::-1] if job.parts and not job.has_lost_its_vms]
 
     def job_of(self, work: Task | Operation) -> Job[Any] | None:
         """Return the job of an operation, or of a task. Of a job for several VMs, that is the task's part."""
@@ -73,26 +72,10 @@ class StatusLineJobs(QObject):
         )
 
     def _adopt(self, key: object, make_job: Callable[[], Job[Any] | None]) -> Job[Any] | None:
-        if self._adopted_in is not self._bridge.cluster:  # After an undo, the same IDs may belong to other work.
-            self._adopted_in = self._bridge.cluster
-            for old_key in tuple(self._adopted):
-                self._discard(old_key)
-        job = self._adopted.get(key) or make_job()
-        if job is None:
+        job = self._open_jobs.adopt_for_line(key, make_job)
+        if job is None or job.has_lost_its_vms or not job.parts:
             return None
-        if key not in self._adopted:
-            self._adopted[key] = job
-            job.setObjectName(LINE_JOB_OBJECT_NAME)
-            job.objectNameChanged.connect(self._release_kept_jobs)
-        return None if job.has_lost_its_vms or not job.parts else job
-
-    def _release_kept_jobs(self) -> None:
-        self._adopted = {key: job for key, job in self._adopted.items() if job.objectName() == LINE_JOB_OBJECT_NAME}
-
-    def _discard(self, key: object) -> None:
-        job = self._adopted.pop(key)
-        job.setObjectName("")  # No dialog may take it over before it's deleted.
-        job.deleteLater()
+        return job
 
     def read_answer(self, job: Job[Any], view: ClusterView) -> Brief:
         """Return a job's answer."""
@@ -121,11 +104,11 @@ class StatusLineJobs(QObject):
         self._followed = set(self._read)
         for job in filter(isValid, before ^ self._followed):
             self._follow(job, is_followed=job in self._followed)
-        for key, job in tuple(self._adopted.items()):
+        for job in self._open_jobs.owned_by(Owner.STATUS_LINE):
             # A drain takes long to forecast, and the user soon returns to its page.
             is_long_work = job.phase.is_active and not job.vms and not self._bridge.is_in_past
             if job not in self._followed and not is_long_work:
-                self._discard(key)
+                self._open_jobs.discard(job)
 
     def _follow(self, job: Job[Any], *, is_followed: bool) -> None:
         job.is_in_status_line = is_followed

@@ -34,8 +34,8 @@ from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.gui.jobs.backend import Backend, OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.lab_backend import LabBackend
-from hvgui.gui.jobs.lookup import JOB_OBJECT_NAME, discard_old_jobs
 from hvgui.gui.jobs.next_step import NextStep
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.part import JobPart, JobParts, part_of_request, part_of_work
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.readings import JobReadings
@@ -59,7 +59,7 @@ D = TypeVar("D", bound=Draft)
 
 
 class Job(QObject, Generic[D]):
-    """Base class of jobs. It leads from one phase to the next, and is owned by the lab's bridge.
+    """Base class of jobs. It leads from one phase to the next, and is listed in its lab's `OpenJobs`.
 
     A new kind of job must set `empty_draft` and the three texts of its buttons, and write `question`. All else has a
     default: the sections below say when to override what. A small job begins with `RequestJob` instead.
@@ -93,7 +93,6 @@ class Job(QObject, Generic[D]):
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         """`vms`: the VMs that it changes. A job that creates VMs has none."""
         super().__init__(bridge)
-        self.setObjectName(JOB_OBJECT_NAME)
         self.bridge = bridge
         self.vms = vms
         self.phase = JobPhase.DRAFTING
@@ -117,6 +116,7 @@ class Job(QObject, Generic[D]):
         self.forecast.replaced.connect(self._release_steady_times)
         job_clock_of(bridge).changed.connect(self.changed)
         bridge.frame_arrived.connect(self._on_frame)
+        open_jobs_of(bridge).add(self)
 
     def _new_backend(self) -> Backend:
         if self.bridge.following is None:
@@ -431,9 +431,10 @@ class Job(QObject, Generic[D]):
         self.is_watched = False
         self.ask_for_forecasts()
         self.sent_harm.follow()
+        open_jobs = open_jobs_of(self.bridge)
         if self.phase is JobPhase.DRAFTING:
-            self.deleteLater()
-        discard_old_jobs(self.bridge)
+            open_jobs.discard(self)
+        open_jobs.discard_old_jobs()
 
     @property
     @final

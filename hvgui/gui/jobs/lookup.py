@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
     from hvgui.gui.model.bridge import Bridge
 
-JOB_OBJECT_NAME = "job"
-LINE_JOB_OBJECT_NAME = "job of the status line"
-"""A job that the status line has adopted has this name until a dialog takes it over."""
-_MAX_FINISHED_JOBS = 10
-"""So many are kept with their forecasts. An older one is made anew from its task."""
 DRAIN_REQUESTS = ("drain-node", "stop-cluster-service", "shut-down-node")
 JOB_TASK_KINDS = frozenset(
     {
@@ -39,39 +35,9 @@ JOB_TASK_KINDS = frozenset(
 """The tasks that a job can be made from."""
 
 
-def jobs_in(bridge: Bridge) -> list[Job[Any]]:
-    """Return the jobs that are shown, running or recently finished, oldest first."""
-    return [cast("Job[Any]", child) for child in bridge.children() if child.objectName() == JOB_OBJECT_NAME]
-
-
-def discard_old_jobs(bridge: Bridge) -> None:
-    """Delete all but the latest of the jobs that are neither shown nor running."""
-    idle_jobs = [job for job in jobs_in(bridge) if not (job.is_watched or job.is_in_status_line or job.phase.is_active)]
-    for job in idle_jobs[:-_MAX_FINISHED_JOBS]:
-        job.deleteLater()
-
-
-def job_with_task(bridge: Bridge, task: Task | Operation) -> Job[Any] | None:
-    """Return the job that a task or an operation belongs to, if it's still kept."""
-    for job in jobs_in(bridge)[::-1]:
-        if job.has_task(task):
-            return job
-    return None
-
-
-def take_over_job_of_line(bridge: Bridge, work: Task | Operation) -> Job[Any] | None:
-    """Keep the job that the status line has adopted for some work, and return it. It already has its forecast."""
-    for child in bridge.children():
-        job = cast("Job[Any]", child)
-        if child.objectName() == LINE_JOB_OBJECT_NAME and job.has_task(work):
-            job.setObjectName(JOB_OBJECT_NAME)
-            return job
-    return None
-
-
 def has_job(bridge: Bridge, task: Task) -> bool:
     """Return whether a task opens in a job's dialog. A start only does if it's a part of a job."""
-    return bridge.task_log.first_of_job(task).kind in JOB_TASK_KINDS or job_with_task(bridge, task) is not None
+    return bridge.task_log.first_of_job(task).kind in JOB_TASK_KINDS or open_jobs_of(bridge).find_kept(task) is not None
 
 
 def latest_drain(bridge: Bridge, node: NodeId) -> Operation | None:
@@ -90,7 +56,7 @@ def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:
     if task is not None and not task.state.has_ended:
         return task
     # A change of memory without a restart has no task.
-    kept_jobs = [job for job in jobs_in(bridge)[::-1] if job.parts and _is_about(job, vm)]
+    kept_jobs = [job for job in open_jobs_of(bridge).kept()[::-1] if job.parts and _is_about(job, vm)]
     job: Job[Any] | None = max(kept_jobs, key=lambda kept: kept.times.since_ns, default=None)
     change = _memory_change_after(bridge, vm, task)
     if change is not None and (job is None or _is_superseded(job, change)):

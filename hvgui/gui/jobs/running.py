@@ -9,7 +9,8 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.lookup import JOB_TASK_KINDS, jobs_in
+from hvgui.gui.jobs.lookup import JOB_TASK_KINDS
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.drain_progress import DrainProgress
 from hvgui.gui.model.job_clock import job_clock_of
@@ -43,7 +44,8 @@ class RunningJob(NamedTuple):
 def running_jobs(view: ClusterView) -> list[RunningJob]:
     """Return the jobs, the oldest first."""
     cluster = view.cluster
-    titled = [job for job in jobs_in(view.bridge) if job.phase.is_active and job.chip_title]
+    kept_jobs = open_jobs_of(view.bridge).kept()
+    titled = [job for job in kept_jobs if job.phase.is_active and job.chip_title]
     if view.bridge.is_in_past:
         titled = []
     if not titled and not cluster.tasks and not cluster.operations.running:
@@ -55,7 +57,7 @@ def running_jobs(view: ClusterView) -> list[RunningJob]:
     jobs = [_of_titled_job(view, job) for job in titled]
     jobs += [_of_operation(view, operation) for operation in filter(has_no_title, own_operations(view))]
     tasks = {task.id: task for task in filter(has_no_title, _own_tasks(view))}
-    for job in jobs_in(view.bridge):
+    for job in kept_jobs:
         own = [tasks.pop(task.id) for task in job.running_tasks() if task.id in tasks]
         if own:
             jobs.append(_of_tasks(view, own, own[0].id, len(job.parts), job.times.began_ns))

@@ -45,7 +45,8 @@ from hvgui.gui.features.vms.memory import dialog as memory
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.lookup import JOB_OBJECT_NAME, job_with_task, latest_work_on, take_over_job_of_line
+from hvgui.gui.jobs.lookup import latest_work_on
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.real_writing.job import WritingJob
 
 DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
@@ -82,14 +83,15 @@ def open_job(context: CommandContext, work: Task | Operation | Job[Any], *, alon
     if context.bridge is None:
         return False
     finish_assemblies()
+    open_jobs = open_jobs_of(context.bridge)
     if isinstance(work, Job):
-        work.setObjectName(JOB_OBJECT_NAME)  # The status line may have adopted it.
+        open_jobs.keep(work)  # The status line may have adopted it.
         _open(work, None, context)
         return True
-    job = job_with_task(context.bridge, work)
+    job = open_jobs.find_kept(work)
     # A real step that writes has a title, but no other task.
     if job is None or (alone and job.chip_title and not isinstance(job, WritingJob)):
-        job = take_over_job_of_line(context.bridge, work) or adopt_work(context.bridge, work)
+        job = open_jobs.take_over_from_line(work) or adopt_work(context.bridge, work)
     if job is None or job.has_lost_its_vms:
         return False
     _open(job, work.vm, context)

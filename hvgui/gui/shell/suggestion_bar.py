@@ -270,15 +270,15 @@ class SuggestionBar(QFrame):
 
     def _open_sped_up(self, command: str, subject: Ref) -> None:
         """Run a command. If that drafts a job, the clock will hurry through its dull stretches."""
-        from hvgui.gui.jobs.lookup import jobs_in  # noqa: PLC0415  the first paint imports no jobs
+        from hvgui.gui.jobs.open_jobs import open_jobs_of  # noqa: PLC0415  the first paint imports no jobs
         from hvgui.gui.jobs.speed_up import JobSpeedUp  # noqa: PLC0415
 
-        bridge = self._context.required_bridge
-        earlier_jobs = jobs_in(bridge)
+        open_jobs = open_jobs_of(self._context.required_bridge)
+        earlier_jobs = open_jobs.kept()
         self.command_wanted.emit(command, (subject,))
-        if jobs_in(bridge) == earlier_jobs:
+        if open_jobs.kept() == earlier_jobs:
             finish_assemblies()  # A dialog may only make its job in a later step.
-        for job in jobs_in(bridge):
+        for job in open_jobs.kept():
             if job not in earlier_jobs:
                 JobSpeedUp(job)
 

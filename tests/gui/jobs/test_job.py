@@ -7,7 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import Changes
-from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskKind, TaskState
+from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskState
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm import NO_HARM, HarmKind, VmHarm
 from hvgui.cluster.results.metrics import MigrationProgress
@@ -18,82 +18,21 @@ from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.button_states import button_states_of
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.lookup import job_with_task
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.rated_answer import rated_answer
-from hvgui.gui.model.bridge import Bridge, WantedRehearsal
+from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.lab.forecasts.preview import Preview
-from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt, Timeline
+from hvgui.lab.messages.frames import CommandMark, Frame, Pace, Receipt
 from hvgui.requests.core.problems import Problem
-from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.migration.live_migration import CancelMigration
 from hvgui.requests.nodes.shutdown import ShutDownCluster
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from tests.harness.window.scripted_session import ScriptedSession, live_task, play
+from tests.harness.window.played_lab import MIGRATE, TASK, PlainJob
+from tests.harness.window.scripted_session import play
 
-TASK = live_task()
-MIGRATE = LiveMigrate(TASK.vm, TASK.target)
 SHUT_DOWN = ShutDownVm(TASK.vm)
-
-
-class PlainJob(Job[Draft]):
-    empty_draft = Draft()
-    task_kinds = (TaskKind.LIVE_MIGRATION,)
-    send_text = "Migrate"
-    cancel_text = "Cancel migration"
-    again_text = "New migration"
-
-    def question(self):
-        return None
-
-
-class PlayedLab:
-    def __init__(self):
-        self.session = ScriptedSession()
-        self.bridge = Bridge(self.session)
-
-    @property
-    def requests(self):
-        return [request for request, _ in self.session.asked]
-
-    def sent_job(self):
-        job = PlainJob(self.bridge, (TASK.vm,))
-        job.watch()
-        job.set_draft(Draft(requests=(MIGRATE,)))
-        job.send()
-        return job
-
-    def running_job(self):
-        job = self.sent_job()
-        self.answer(Receipt(True, task=TASK.id, command=1))
-        self.start_task()
-        return job
-
-    def answer(self, receipt):
-        self.session.asked[-1][1].set_result(receipt)
-        self.bridge.tick()
-
-    def show(self, **news):
-        play(self.bridge, self.session, [Frame(0, Pace(), **news)])
-
-    def start_task(self, task=TASK):
-        self.show(changes=Changes((task, replace(self.bridge.cluster.vms[task.vm], task=task.id))))
-
-    def end_task(self, state):
-        ended = replace(TASK, state=state, phase=Phase.ENDED, ended_ns=0)
-        self.show(changes=Changes(ended_tasks=(TASK.id,)), ended_tasks=(ended,))
-
-    def go_to_start(self, **timeline):
-        self.show(opening=self.session.opening(), timeline=Timeline(1, "Main", 0, **timeline))
-
-
-@pytest.fixture
-def lab(qapp):
-    played = PlayedLab()
-    yield played
-    played.bridge.stop()
-    played.bridge.deleteLater()
 
 
 @pytest.mark.parametrize(
@@ -110,7 +49,7 @@ def test_job_ends_as_its_task_does_even_without_a_dialog(lab, state, phase):
     job.unwatch()
     lab.end_task(state)
     assert job.phase is phase
-    assert job_with_task(lab.bridge, TASK) is job
+    assert open_jobs_of(lab.bridge).find_kept(TASK) is job
     job.start_over()
     assert job.phase is JobPhase.DRAFTING
 
@@ -215,7 +154,7 @@ def test_job_follows_an_operation_until_it_ends_or_is_undone(lab):
     lab.answer(Receipt(True, command=1, operation=drain.id))
     lab.show(changes=Changes((Operations(running=(drain,)),)))
     assert job.phase is JobPhase.RUNNING
-    assert job_with_task(lab.bridge, drain) is job
+    assert open_jobs_of(lab.bridge).find_kept(drain) is job
     assert PlainJob.of_operation(lab.bridge, drain).phase is JobPhase.RUNNING
     lab.show(changes=Changes((Operations(ended=(replace(drain, state=TaskState.FAILED, ended_ns=0),)),)))
     assert job.phase is JobPhase.FAILED

@@ -17,7 +17,7 @@ from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.picture import ClusterPicture
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.features.overview.drops import DropOffers
-from hvgui.gui.jobs.lookup import jobs_in
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.live_query import LiveQuery
@@ -141,7 +141,8 @@ class LabCards(CardsView):
 
     def _follow_last_failure(self) -> None:
         """Give the last failure's VMs the colors that they have in its dialog."""
-        failures = (job for job in reversed(jobs_in(self._view.bridge)) if TaskKind.FAILOVER in job.task_kinds)
+        kept_jobs = open_jobs_of(self._view.bridge).kept()
+        failures = (job for job in reversed(kept_jobs) if TaskKind.FAILOVER in job.task_kinds)
         job = next((job for job in failures if job.phase is not JobPhase.DRAFTING), None)
         if job is None:
             self.lab.harm_tones.follow(NO_HARM)

@@ -17,7 +17,7 @@ from hvgui.gui.features.balancing.tips_badge import TipsBadge
 from hvgui.gui.features.history.event_log import EventArea
 from hvgui.gui.features.history.task_list import TaskModel
 from hvgui.gui.features.storage.disks.tab import DisksTab
-from hvgui.gui.jobs.lookup import jobs_in
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, are_all_vms, existing_refs, exists, in_tree, vm_ref
 from hvgui.gui.shell.panes.activity_pane import ActivityPane, UnseenEvents
@@ -362,7 +362,7 @@ class LabPanes(QObject):
             return
         job = status.job
         work = job.parts[0].work
-        if work is None or job in jobs_in(self.cluster_view.bridge):
+        if work is None or job in open_jobs_of(self.cluster_view.bridge).kept():
             self._open_job(job)
         else:
             self._context.window.open_job(work)

@@ -16,7 +16,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.lazy_dialogs import import_named
 from hvgui.gui.details.job_kinds import JOB_KINDS
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.lookup import jobs_in
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
@@ -102,7 +102,7 @@ class Watcher:
         press(self.qtbot, self.line, "status show job")
         dialog = visible_widget(self.app, JobDialog)
         assert dialog.job is job, "a second job would have to wait for its own forecast"
-        assert job in jobs_in(self.app.bridge)
+        assert job in open_jobs_of(self.app.bridge).kept()
         return dialog
 
     def opens_dialog_of_failover(self):
@@ -204,7 +204,7 @@ def test_line_of_a_vm_has_its_own_part_of_a_drain(qtbot, furnished):
         qtbot.wait_for_answers()  # Before its forecast, any job is only in progress.
         qtbot.waitUntil(lambda rating=rating: watcher.line.status.tone is rating)
     assert watcher.line.status.title.startswith("Clients ")
-    assert jobs_in(app.bridge) == [dialog.job], "what the line adopts displaces no job of a dialog"
+    assert open_jobs_of(app.bridge).kept() == [dialog.job], "what the line adopts displaces no job of a dialog"
 
 
 @pytest.mark.thorough
@@ -221,7 +221,7 @@ def test_line_of_a_node_has_the_harm_of_two_moves_and_tasks_opens_the_same_job(q
     assert visible_widget(app, JobDialog).job is job
     select_object(app, CLUSTER)
     qtbot.wait_for_answers()
-    assert jobs_in(app.bridge) == [job], "the line doesn't delete what a dialog has taken over"
+    assert open_jobs_of(app.bridge).kept() == [job], "the line doesn't delete what a dialog has taken over"
 
 
 @pytest.mark.thorough

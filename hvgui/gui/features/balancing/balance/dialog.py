@@ -24,7 +24,7 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.exporting.export import copy_picture
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_row import show_button_state
-from hvgui.gui.jobs.lookup import jobs_in
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.sent_answer import sent_answer
 from hvgui.gui.model.bridge import Bridge
@@ -42,7 +42,8 @@ def open_balance(context: CommandContext, tip_id: int | None = None) -> None:
     if context.bridge is None or context.cluster_view is None:
         return
     dialog = next((dialog for dialog in context.parent.findChildren(BalanceDialog) if dialog.isVisible()), None)
-    jobs = [job for job in jobs_in(context.bridge) if isinstance(job, BalanceJob) and job.phase.is_active]
+    kept_jobs = open_jobs_of(context.bridge).kept()
+    jobs = [job for job in kept_jobs if isinstance(job, BalanceJob) and job.phase.is_active]
     if dialog is not None and tip_id is not None and dialog.job.phase is JobPhase.DRAFTING:
         dialog.form.goal.value = tip_id
     steps = dialog or dialog_of_job(jobs[0] if jobs else _new_job(context.bridge, context), context, tip_id)

@@ -36,7 +36,7 @@ from hvgui.gui.features.nodes.maintenance.transcript import TranscriptView, is_f
 from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.lookup import job_with_task, take_over_job_of_line
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
@@ -76,7 +76,8 @@ def result_dialog(context: CommandContext) -> Steps:
     if context.bridge is None:
         return None
     operation = _last_maintenance(context.bridge)
-    job = job_with_task(context.bridge, operation) or take_over_job_of_line(context.bridge, operation)
+    open_jobs = open_jobs_of(context.bridge)
+    job = open_jobs.find_kept(operation) or open_jobs.take_over_from_line(operation)
     for dialog in _open_dialogs(context):
         if dialog.job is job:
             return dialog

@@ -14,7 +14,7 @@ from hvgui.gui.features.vms.memory.graphs import MemoryGraphs
 from hvgui.gui.features.vms.memory.job import RESTART_TEXT, MemoryJob
 from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.lookup import jobs_in
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.graph_dialog import PictureArea, unscrolled_height
@@ -81,7 +81,7 @@ def open_dynamic_memory(vms: tuple[VmId, ...], context: CommandContext) -> Steps
     for dialog in context.parent.findChildren(DynamicMemoryDialog):
         if dialog.isVisible() and _is_job_of(dialog.job, vms):
             return dialog
-    for job in jobs_in(context.bridge):
+    for job in open_jobs_of(context.bridge).kept():
         if isinstance(job, MemoryJob) and job.phase.is_active and _is_job_of(job, vms):
             return (yield from dialog_of_job(job, context))
     return (yield from dialog_of_job(MemoryJob(context.bridge, vms), context))

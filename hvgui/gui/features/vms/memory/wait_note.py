@@ -11,7 +11,7 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.vms.memory.final_memory import BalloonWait
 from hvgui.gui.features.vms.memory.outlook import MemoryOutlook
-from hvgui.gui.jobs.lookup import jobs_in
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, enable_unless, hbox, link_button, spring, vbox
 
@@ -37,7 +37,7 @@ def is_any_job_running(bridge: Bridge) -> bool:
     cluster = bridge.cluster
     if cluster.tasks or cluster.operations.running or cluster.maintenance.present is not None:
         return True
-    return any(job.phase.is_active for job in jobs_in(bridge))
+    return any(job.phase.is_active for job in open_jobs_of(bridge).kept())
 
 
 class WaitNote(QWidget):
