@@ -366,7 +366,7 @@ class Lab(Verbs, Questions):
         A request is one of `hvgui.requests`, or the name and keys of a scenario's request:
 
         >>> from hvgui import Lab
-        >>> lab = Lab.sample("small-business")
+        >>> lab = Lab.sample("small-business-2")
         >>> lab.ask("set-link-speed", node="HV01", network="Cluster", speed="10 Gbit/s")
 
         Raises RefusedError, or WrongRequestError if something that it names doesn't exist.

@@ -97,7 +97,7 @@ class Questions:
         """Return what needs attention now, whether any one node can fail, and what wasn't checked.
 
         >>> from hvgui import Lab
-        >>> Lab.sample("small-business").assess().n_minus_1
+        >>> Lab.sample("small-business-2").assess().n_minus_1
         'yes'
         """
         assessment = assess_world(self.world)
@@ -164,7 +164,7 @@ class Questions:
         """Return what a request would do: how long it takes, and what clients notice. Values are those of `ask`.
 
         >>> from hvgui import Lab
-        >>> lab = Lab.sample("small-business")
+        >>> lab = Lab.sample("small-business-2")
         >>> lab.forecast("live-migrate", vm="DC01", to="HV02").result
         'succeeded'
         """

@@ -90,7 +90,7 @@ class Verbs(ABC):
         """Create a VM. Further values are those of a scenario's `new-vm`, such as `memory="4 GB"` or `volume`.
 
         >>> from hvgui import Lab
-        >>> lab = Lab.sample("small-business")
+        >>> lab = Lab.sample("small-business-2")
         >>> task = lab.new_vm("WEB09", "HV02", memory="4 GB", volume="Volume1", workload="web server", then_start=True)
         >>> lab.run_until_idle()
         >>> lab.vms["WEB09"].is_running
@@ -173,7 +173,7 @@ class Verbs(ABC):
         """Simulate the failure of a drive, by its number in the node. After 15 minutes, its data is rebuilt.
 
         >>> from hvgui import Lab
-        >>> lab = Lab.sample("hyperconverged")
+        >>> lab = Lab.sample("hyperconverged-2")
         >>> lab.fail_drive("HCI01", 3)
         >>> lab.volumes["Volume1"].health == "degraded"
         True

@@ -23,6 +23,7 @@ from write_reference import GUIDE, MARKED
 
 from hvgui.cli import main
 from hvgui.cli.arguments import parse
+from hvgui.exchange.building.sample_editions import EDITIONS, newest_edition
 from tests.harness.long_form import IS_LONG, short_or_long
 from tests.harness.powershell.checker import literals
 
@@ -43,7 +44,7 @@ CANT_RUN = {
 """How such an example begins, and why. Its syntax and hvgui's options in it are still checked."""
 PRINTS = {
     "import-your-cluster": ("VM RDS8 was added",),
-    "python": (r"succeeded 1 0\.1", "Done at", r"HV01 +done", "critical Drive 6"),
+    "python": (r"succeeded 3 0\.3", "Done at", r"HV01 +done", "critical Drive 6"),
 }
 """Patterns in the output of a page, where the text relies on more than success."""
 QUICKER = {
@@ -157,6 +158,14 @@ def test_every_exception_is_in_use() -> None:
     texts = [example.text for examples in EXAMPLES.values() for example in examples]
     assert [start for start in CANT_RUN if not any(text.startswith(start) for text in texts)] == []
     assert all(EXAMPLES[page] for page in PRINTS)
+
+
+def test_examples_use_the_samples_that_the_window_opens() -> None:
+    released = {edition.released for edition in EDITIONS.values()}
+    outdated = {*released, *EDITIONS} - {newest_edition(name) for name in released}
+    pages = set(EXAMPLES) - {"speed"}  # A benchmark keeps its sample, so that releases can be compared.
+    texts = [example.text for page in pages for example in EXAMPLES[page]]
+    assert outdated.intersection(re.findall(r"[\w-]+", " ".join(texts))) == set()
 
 
 def test_no_code_hides_in_an_indented_block() -> None:
