@@ -20,6 +20,22 @@ def compared(tmp_path: Path, capsys, *rows: str, options: tuple[str, ...] = ()):
     return cli.main(["compare-measured", str(path), *options]), capsys.readouterr()
 
 
+def _assert_readme_has_the_figures(rows: list[dict]) -> None:
+    readme = (TOP / "README.md").read_text(encoding="utf-8")
+    moves = [row for row in rows if row["job"] == "live migration"]
+    assert f"{len(moves)} published times and speeds" in readme
+    assert all(abs(row["ratio"] - 1) <= 0.25 for row in moves)
+    assert f"within 25 %, but the model was fitted to {sum(row['fitted'] for row in moves)} of them" in readme
+
+    disks = [row for row in rows if row["job"] == "create fixed disk"]
+    fitted = sum(row["fitted"] for row in disks)
+    assert f"{len(disks)} published times of fixed disks | It was fitted to {fitted}." in readme
+    assert f"up to {1 / min(row['ratio'] for row in disks):.0f} times too short" in readme
+
+    first, second = (100 * (1 - row["ratio"]) for row in rows if row["job"] == "copy")
+    assert f"{first:.0f} and {second:.0f} % too short" in readme
+
+
 @pytest.mark.thorough
 def test_shipped_rows_give_the_figures_of_the_guide_and_the_readme(capsys) -> None:
     assert cli.main(["compare-measured", "--json", "--strict"]) == 0
@@ -27,18 +43,14 @@ def test_shipped_rows_give_the_figures_of_the_guide_and_the_readme(capsys) -> No
     rows, summary = {row["id"]: row for row in output["rows"]}, output["summary"]
     assert all(abs(rows[f"L{number}"]["ratio"] - 1) <= 0.25 for number in range(1, 7))
     assert 0.5 <= rows["P4"]["ratio"] <= 2
-    readme = (TOP / "README.md").read_text(encoding="utf-8")
-    assert f"{summary['within']} of {summary['counted']} published times" in readme
-    assert f"fitted to {summary['counted'] - summary['not_fitted']} of them" in readme
+    _assert_readme_has_the_figures(output["rows"])
     left_out = [row["ratio"] for row in rows.values() if not row["counted"]]
     missed = [ratio for ratio in left_out if not 1 / FACTOR <= ratio <= FACTOR]
-    (accuracy_row,) = (line for line in readme.splitlines() if "published times" in line)
-    assert f"{len(left_out)} more are left out" in accuracy_row
-    assert f"{len(missed)} of those miss" in accuracy_row
     assert max(missed) < 1
-    assert f"up to {1 / min(missed):.0f} times too short" in accuracy_row
 
     guide = (TOP / "resources" / "guide" / "7-about-hvgui" / "3-figures.md").read_text(encoding="utf-8")
+    assert f"Of {summary['counted']} published times of Hyper-V, hvgui gets {summary['within']} within" in guide
+    assert f"fitted to {summary['counted'] - summary['not_fitted']} of them" in guide
     assert f"{len(left_out)} more published times" in guide
     assert f"misses {len(missed)} of those" in guide
     assert f"a factor of up to {1 / min(missed):.0f}." in guide
