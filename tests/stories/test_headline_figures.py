@@ -92,7 +92,7 @@ FIGURES = {
         ("more memory", ask("resize-vm", vm=VM, memory="32 GB"), {"assigned": UP, "free on HOST4": DOWN}),
         ("less demand", demand(0.2), {"demand": DOWN, "assigned": SAME}),
         ("Dynamic Memory", lambda user, _: user.turns_on("Enable Dynamic Memory"), {}),
-        ("less at startup", enter("Startup", "16 GB"), {"at its peak": DOWN, "left on HOST4": UP, "restart": SAME}),
+        ("less at startup", enter("Startup", "16 GB"), {"peak assigned": DOWN, "left on HOST4": UP, "restart": SAME}),
         ("more demand", demand(0.4), {"needed": UP}),
         ("less at startup than it needs", enter("Startup", "2 GB"), {}),
         ("a higher maximum, still too low", enter("Maximum", "5 GB"), {"maximum": UP}),

@@ -286,6 +286,10 @@ class Chart(Graph, QWidget):
             return ticks_around_now(start, end, origin.seconds, most)
         return ticks_since(origin.seconds, start, end, most)
 
+    def refit_scale(self) -> None:
+        """Let the next drawing get the scale that suits it, even if the present one would still hold it."""
+        self._scale = scale_for(self.style_of_chart.quantity, self.style_of_chart.min_top)
+
     def _scale_holding(self, greatest: float) -> AxisScale:
         """Return the current scale as long as it fits, so that the axis doesn't jump."""
         if greatest > self._scale.top or greatest < _SHRINK_BELOW * self._scale.top:

@@ -99,7 +99,7 @@ def _sizes_after_change(outlook: MemoryOutlook) -> _Sizes | None:
     if lasting_bytes is not None and not outlook.restarts(vm):
         return _sizes_at_target(outlook, last._replace(demand_bytes=lasting_bytes), settings) or _held_back(path)
     # After a restart, it has its startup memory and may shrink later. The node has to have the peak.
-    highest = _sizes_at(path, 1 + int(path.assigned_bytes[1:].argmax()), "at its peak")
+    highest = _sizes_at(path, 1 + int(path.assigned_bytes[1:].argmax()), "peak assigned")
     if outlook.restarts(vm) and highest.assigned_bytes < settings.startup_bytes:
         highest = highest.with_assigned(settings.startup_bytes)  # The path begins after the balloon's first step.
     if peak is None or (outlook.restarts(vm) and target_bytes(peak.size_bytes, settings) <= highest.assigned_bytes):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -16,10 +17,13 @@ from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.rules.knowledge.assumed_figures import is_reserve_unknown
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.vms.dynamic_memory import is_dynamic
+from hvgui.cluster.rules.vms.memory_surplus import balloon_wait_seconds
 from hvgui.cluster.rules.vms.vm_lookup import vm_label
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, in_seconds, nanoseconds
 from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShares
 from hvgui.gui.features.vms.memory.demand_chart import LOWER_PLOT_HEIGHT, DemandChart
+from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE
 from hvgui.gui.features.vms.memory.limit_lines import USUAL_GROWTH, list_limit_lines
 from hvgui.gui.features.vms.memory.longer_forecast import ForecastLines, find_balloon_wait, forecast_lines
 from hvgui.gui.features.vms.memory.lower_views import LowerViews
@@ -43,6 +47,8 @@ from hvgui.gui.widgets.controls import Label, spring, vbox
 
 _SAMPLE_SECONDS = 10.0
 """A fast clock sends fewer samples. The last one counts as current for this long."""
+_SECONDS_BEFORE_FALL = 30.0
+_MAX_SECONDS_BEFORE = 420.0
 _NAMED_LAYERS = 3
 _THIN_LAYER_SHARE = 0.08
 """A VM that stays below this share of its node would be a hairline in the node's graph, so a bar replaces that."""
@@ -66,6 +72,10 @@ class MemoryGraphs(QWidget):
         self._verb = verb
         self._present = GuestShares()
         self.chart = LiveChart("", Quantity.BYTES, has_readings=outlook.is_measured)
+        self._usual_seconds_before = self.chart.seconds_before
+        self._scaled_for: tuple[VmId, int] | None = None
+        self._fall_seconds: dict[VmId, float] = {}
+        """When the demand of a VM last fell so far that its balloon began to wait."""
         self.gauge = BalloonGauge(self.chart, has_balloon=not outlook.is_measured)
         self.wait_note = WaitNote(outlook, self.chart)
         self._ahead = ForecastLines(EMPTY_LINE, EMPTY_LINE, EMPTY_LINE)
@@ -105,6 +115,8 @@ class MemoryGraphs(QWidget):
             settings.most_bytes,
             is_dynamic(outlook.cluster, vm),
         )
+        self._refit_scales(vm.id, settings.most_bytes)
+        self._keep_fall_in_view(vm)
         wait = find_balloon_wait(outlook)
         self._ahead = forecast_lines(outlook, wait)
         curves = self._vm_curves(vm)
@@ -121,6 +133,26 @@ class MemoryGraphs(QWidget):
         levels = [float(np.median(sizes)) for _, sizes in self._ahead[:2] if wait is not None and len(sizes)]
         self.wait_note.show_wait(wait, [*levels, *(limit.value for limit in limits)])
         self.gauge.show_shares(self._pointed_shares())
+
+    def _refit_scales(self, vm: VmId, limit_bytes: int) -> None:
+        """A scale ignores a moderate fall of the lines, so that it doesn't jump. But it follows the user's limit."""
+        if (vm, limit_bytes) == self._scaled_for:
+            return
+        self._scaled_for = (vm, limit_bytes)
+        self.chart.refit_scale()
+        if self.demand_chart is not None:
+            self.demand_chart.refit_scale()
+
+    def _keep_fall_in_view(self, vm: VirtualMachine) -> None:
+        """A balloon waits for longer than the graph's usual past, which would then show it without its cause."""
+        surplus = vm.surplus
+        if surplus is not None and not surplus.is_read and vm.surplus_bytes > NOTICEABLE_SHARE * vm.assigned_bytes:
+            self._fall_seconds[vm.id] = surplus.due_second - balloon_wait_seconds(vm.load.memory)
+        now_seconds = self._outlook.now_seconds
+        needed_seconds = now_seconds - self._fall_seconds.get(vm.id, now_seconds) + _SECONDS_BEFORE_FALL
+        self.chart.seconds_before = self._usual_seconds_before
+        if self._usual_seconds_before < needed_seconds <= _MAX_SECONDS_BEFORE:
+            self.chart.seconds_before = 60.0 * math.ceil(needed_seconds / 60.0)
 
     def _until_now(self, times: Series, values: Series) -> Line:
         """Extend the last measurement to the "now" line."""
