@@ -10,7 +10,7 @@ from hvgui.cluster.records.storage import NodeDriveKey
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import SanId, VolumeId
-from hvgui.cluster.values.units import format_seconds
+from hvgui.cluster.values.units import format_forecast_seconds, format_seconds
 
 LONG_BLACKOUT_SECONDS = 2.0
 """From here on, users feel a blackout even if their connections survive. An estimate."""
@@ -169,7 +169,7 @@ def worst_blackout_seconds(blackout_seconds: float, time_range: TimeRange | None
 def blackout_text(blackout_seconds: float, time_range: TimeRange | None = None, *, is_real: bool) -> str:
     """Format a forecast blackout. That of a real cluster is rough, and a long one stretches with the duration."""
     if not is_real or not blackout_seconds:
-        return format_seconds(blackout_seconds)
+        return format_forecast_seconds(blackout_seconds)
     had_long_one = time_range is not None and time_range.record_blackout_seconds > 0
     if blackout_seconds < REAL_BLACKOUT_SECONDS and not had_long_one:
         return marked("about 1 s or less", time_range is not None and time_range.is_assumed)

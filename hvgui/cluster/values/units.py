@@ -174,6 +174,11 @@ def format_seconds(duration_seconds: float) -> str:
     return sign + _in_two_units(seconds // 86400, "d", seconds % 86400 // 3600, "h")
 
 
+def format_forecast_seconds(duration_seconds: float) -> str:
+    """Format a duration that may have been rounded to one digit. For 0.96 s, `1.0 s` would claim two."""
+    return "1 s" if duration_seconds == 1 else format_seconds(duration_seconds)
+
+
 def _in_two_units(large: int, unit: str, small: int, small_unit: str) -> str:
     if small:
         return f"{large} {unit} {small:02d} {small_unit}"

@@ -114,17 +114,22 @@ class CopyResultButton(Button):
         self._answer = answer
         self._caption = caption
         self._input_error = ""
+        self._is_waiting = False
         self.clicked.connect(self.copy_both)
         answer.changed.connect(self._enable_for_result)
 
-    def disable_for(self, input_error: str) -> None:
-        """Disable the button while a field is refused, because there is no result then. Empty: none is refused."""
+    def disable_for(self, input_error: str, *, is_waiting: bool = False) -> None:
+        """Disable the button while a field is refused, because there is no result then. Empty: none is refused.
+
+        `is_waiting`: a check or the forecast is still to come, even if a warning already leads the answer.
+        """
+        self._is_waiting = is_waiting
         self._input_error = input_error
         self._enable_for_result()
 
     def _enable_for_result(self) -> None:
         why_not = self._input_error
-        if not why_not and self._answer.brief.code == PENDING:
+        if not why_not and (self._is_waiting or self._answer.brief.code == PENDING):
             why_not = tr("The result is still being calculated.")
         enable_unless(self, why_not, tr(_ABOUT_COPYING))
 

@@ -293,7 +293,8 @@ class JobDialog(GraphDialog, Generic[J]):
             self._rate_draft()
         self.buttons.show_states(self.button_states())
         if self._copy_result is not None:
-            self._copy_result.disable_for(self.job.draft.input_error)
+            is_waiting = is_drafting and (self.job.draft.is_checking or self.job.forecast.is_coming)
+            self._copy_result.disable_for(self.job.draft.input_error, is_waiting=is_waiting)
         if is_drafting and self.job.draft is not self._shown_draft:
             self._describe_draft(self.job.draft)
         if self.job.phase.is_over and self.job.sent_commands is not self._shown_commands:

@@ -16,7 +16,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in, vms
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.cluster.values.units import format_forecast_seconds, format_seconds, in_seconds
 from hvgui.gui.cards.card_style import box, faded, text_width
 from hvgui.gui.graphs.graph import GraphTable
 from hvgui.gui.graphs.painted.painted_graph import PaintedGraph
@@ -124,7 +124,7 @@ class LaneChart(PaintedGraph):
             rough = blackout_text(course.blackout_seconds, course.time_range(cluster), is_real=True)
             return tr("Blackout of {span}", span=rough.removeprefix("about "))
         seconds = self._job.steady.hold_blackout(move.vm, course.blackout_seconds)
-        return tr("{span} blackout", span=format_seconds(seconds))
+        return tr("{span} blackout", span=format_forecast_seconds(seconds))
 
     def _work_out_lanes(self) -> None:
         """Texts cost most of a frame. While a job runs, only the bars change from one frame to the next."""

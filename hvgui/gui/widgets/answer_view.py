@@ -8,7 +8,7 @@ from functools import partial
 
 from PySide6.QtCore import QCoreApplication, QEvent, QObject, QSize, Qt, Signal
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QPushButton, QWidget
+from PySide6.QtWidgets import QBoxLayout, QPushButton, QWidget
 
 from hvgui.cluster.results.brief import PENDING, Brief, CautionDetail, Detail, GroupedDetail
 from hvgui.cluster.results.rating import Rating
@@ -23,6 +23,7 @@ MAX_LINES = 9
 
 _DETAILS = "Details"
 _LINK_GAP = 24
+_MAX_LINES_IN_FORM = 24
 _MIN_REMARKS_LINES = 3
 """So much stays for the remarks where the picture lacks room too."""
 
@@ -73,6 +74,7 @@ class DetailLinks(QWidget):
         self.lines.hide()
         self._area: FittedArea | None = None
         """Built when a link is first clicked, so that dialogs open sooner."""
+        self._last_line: QWidget | None = None
         self._column = vbox(self.row, margins=0, spacing=4)
         self.setLayout(self._column)
 
@@ -84,6 +86,14 @@ class DetailLinks(QWidget):
         for link, text in zip(self.links, self.sections, strict=False):
             link.setText(escape_mnemonic(tr(text)))
         show_first(self.links, len(self.sections))
+        self._show_open()
+
+    def end_details_with(self, link: QWidget) -> None:
+        """Show a link to a further explanation below the lines of Details, while those are open."""
+        self._last_line = QWidget(self)
+        self._last_line.setLayout(hbox(link, spring(), margins=0))
+        self._last_line.setFocusProxy(link)
+        self._column.addWidget(self._last_line)
         self._show_open()
 
     def reserve_row(self) -> None:
@@ -113,9 +123,13 @@ class DetailLinks(QWidget):
             self._area = FittedArea(self.lines, self)
             self._area.setAccessibleName(tr(_DETAILS))
             self._area.setFocusPolicy(Qt.FocusPolicy.TabFocus)  # The arrow keys scroll to the later sections.
-            self._column.addWidget(self._area)
+            self._column.insertWidget(1, self._area)
             self.setTabOrder(self.links[-1], self._area)
+            if self._last_line is not None:
+                self.setTabOrder(self._area, self._last_line)
             self.lines.show()
+        if self._last_line is not None:
+            self._last_line.setVisible(bool(shown) and self._open == _DETAILS)
         if self._area is not None:
             self._area.setVisible(bool(shown))
             self._area.fit()
@@ -188,6 +202,12 @@ class AnswerView(QWidget):
     def add_below_outcome(self, line: QWidget) -> None:
         """Put a line between the band and the picture."""
         self.column.insertWidget(self.column.indexOf(self.banner) + 1, line)
+
+    def move_remarks_to(self, column: QBoxLayout) -> None:
+        """Put the remarks and the links into the column of a short form, so that the picture gets their height."""
+        self._remarks_area.max_lines = _MAX_LINES_IN_FORM
+        column.addWidget(self._remarks_area)
+        column.addWidget(self.details)
 
     def parts_below_band(self) -> list[QWidget]:
         """Return what is shown between the band and the remarks. For a picture that scrolls, that is all of it."""

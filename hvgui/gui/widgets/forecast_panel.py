@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.results.brief import Brief, CautionDetail, Remark, brief_of, extended
+from hvgui.cluster.results.brief import PENDING, Brief, CautionDetail, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.labels.sources import with_guesses
@@ -65,7 +65,7 @@ class ForecastPanel(AnswerView):
         self._known = tuple(known)
         self._advice = tuple(advice)
         if not self.text:
-            self.show_brief(Brief(tr("Calculating forecast..."), Rating.UNKNOWN, self._known))
+            self.show_brief(Brief(tr("Calculating forecast..."), Rating.UNKNOWN, self._known, code=PENDING))
         self._query.ask_once(partial(self._context.bridge.session.forecast, request))
 
     def drop(self) -> None:

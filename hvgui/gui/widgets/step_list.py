@@ -12,7 +12,7 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Drawing, Ink
-from hvgui.cluster.values.units import format_seconds
+from hvgui.cluster.values.units import format_forecast_seconds
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.painting import line_pen, semibold, smooth_painter
@@ -81,7 +81,7 @@ class ListedStep:
 def _duration(seconds: float | None) -> str:
     if seconds is None:
         return ""
-    return "< 0.1 s" if seconds < _BRIEF_SECONDS else format_seconds(seconds)
+    return "< 0.1 s" if seconds < _BRIEF_SECONDS else format_forecast_seconds(seconds)
 
 
 def _look(step: ListedStep) -> tuple[ListedStep, int, int]:

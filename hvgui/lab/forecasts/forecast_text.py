@@ -18,7 +18,7 @@ from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.measurements.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.names import plural
-from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.cluster.values.units import format_bytes, format_forecast_seconds, format_seconds
 from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown
 from hvgui.lab.forecasts.cluster_wide import affects_whole_cluster
 from hvgui.lab.forecasts.finding_remarks import with_rating_of_job
@@ -176,7 +176,7 @@ def _passes_text(passes: Span) -> str:
 
 
 def _seconds_text(span: Span) -> str:
-    return _range_text(span, format_seconds)
+    return _range_text(span, format_forecast_seconds)
 
 
 def _range_text(span: Span, format_value: Callable[[float], str]) -> str:

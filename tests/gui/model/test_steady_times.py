@@ -6,6 +6,7 @@ import random
 
 import pytest
 
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.gui.model.steady_times import SteadyTimes, round_forecast, round_outward
 
 
@@ -40,3 +41,8 @@ def test_rounded_range_contains_the_exact_one() -> None:
         low, high = round_outward(exact_low, exact_high)
         assert exact_low / 2 < low <= exact_low <= exact_high <= high < 2 * exact_high
         assert (round_forecast(low), round_forecast(high)) == (low, high)
+
+
+def test_time_that_is_rounded_up_to_a_second_has_one_digit() -> None:
+    texts = [blackout_text(round_forecast(seconds), is_real=False) for seconds in (0.94, 0.96, 1.02)]
+    assert texts == ["900 ms", "1 s", "1.0 s"]

@@ -183,7 +183,7 @@ def test_graphs_stay_in_view_and_agree_with_the_engine_in_every_phase(
     qtbot.waitUntil(lambda: graphs.memory.is_open)
     pause(qtbot, dialog)
     qtbot.waitUntil(lambda: has_both_forecasts(dialog))
-    assert _verdict(dialog).endswith(("00 ms blackout", " 1.0 s blackout"))
+    assert _verdict(dialog).endswith(("00 ms blackout", " 1 s blackout", " 1.0 s blackout"))
     assert_all_in_view()
     assert graphs.memory.curve("Remaining").forecast[1][0] == vm.assigned_bytes == graphs.passes.bars[0].to_send_bytes
     assert not any(bar.sent for bar in graphs.passes.bars)

@@ -161,7 +161,10 @@ def test_migrate_dialog_leads_to_the_past_migrations_of_its_vm(qtbot: QtBot, own
     select_object(own, vm_ref(1))
     run_command(own, "vm.live-migrate-ask")
     dialog = visible_widget(own, MigrateDialog)
-    qtbot.waitUntil(dialog.accuracy.isVisible)
+    qtbot.waitUntil(lambda: "Details" in dialog.answer.details.sections)
+    assert not dialog.accuracy.isVisible()
+    dialog.answer.details.links[0].click()
+    assert dialog.accuracy.isVisible()
     assert dialog.accuracy.text() == cluster_of(own).past_migrations.summary
     press(qtbot, dialog, "accuracy")
     chart = visible_widget(own, AccuracyChart)

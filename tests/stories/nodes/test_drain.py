@@ -82,6 +82,7 @@ def test_a_drain_goes_as_forecast(qtbot, furnished):
     assert targets.keys() == {0, 1, 2}
     forecasts = [move.course for move in dialog.list.moves]
     assert (dialog.view.lanes.isVisible(), dialog.list.isVisible()) == (True, False)
+    assert dialog.form.isAncestorOf(dialog.answer.remarks)
     assert dialog.view.lanes.text_of(0).endswith(format_seconds(round_forecast(forecasts[0].blackout_seconds)))
     assert {move.vm: move.target for move in dialog.view.lanes.moves} == targets
     dialog.view.chart_button.click()

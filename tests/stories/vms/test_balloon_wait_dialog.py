@@ -10,6 +10,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
+from hvgui.gui.jobs.copy_result import CopyResultButton
 from hvgui.gui.model.objects import vm_ref
 from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.engine.engine_world import guest
@@ -69,6 +70,28 @@ def test_inflate_balloon_skips_the_wait_unless_another_job_runs(qtbot, furnished
     qtbot.waitUntil(lambda: "skipped" in dialog.form.trial.note.text())
     assert len(skips) == (0 if is_busy else 1)
     assert ("Another job" in dialog.form.trial.note.text()) is is_busy
+    if not is_busy:
+        qtbot.waitUntil(lambda: dialog.job.outlook.shown_vm.assigned_bytes < 23 * GIB)
+        dialog.redraw()
+        times, demand = dialog.graphs.chart.curve("Demand").measured
+        start_seconds, _ = dialog.graphs.chart.shown_span
+        assert demand[times >= start_seconds].max() == pytest.approx(20 * GIB), "the fall is still in view"
+
+
+def test_lower_maximum_lowers_the_axis_and_cannot_be_copied_before_its_forecast(qtbot, furnished):
+    dialog = opened(qtbot, furnished)
+    dialog.redraw()
+    chart = dialog.graphs.chart
+    qtbot.waitUntil(lambda: chart.pixel_of(60 * GIB) > 0)
+    dialog.form.maximum.value = 32 * GIB
+    qtbot.waitUntil(lambda: bool(dialog.job.draft.requests))
+    dialog.redraw()
+    assert chart.pixel_of(40 * GIB) < 0
+    dialog.form.maximum.value = 16 * GIB
+    dialog.redraw()
+    button = dialog.findChild(CopyResultButton)
+    assert (dialog.answer.brief.rating.is_trouble, button.isEnabled()) == (True, False)
+    qtbot.waitUntil(button.isEnabled)
 
 
 @pytest.mark.parametrize(("buffer_percent", "figure"), [(5, "21 GB then assigned"), (150, "50 GB then assigned")])

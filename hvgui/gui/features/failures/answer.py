@@ -6,7 +6,7 @@ import math
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, Remark, extended, sentences_of
+from hvgui.cluster.results.brief import PENDING, WHY, Brief, Detail, Figure, Remark, extended, sentences_of
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import HARM, led_by_harm, under_headline
 from hvgui.cluster.results.incident import VmRecovery
@@ -35,7 +35,7 @@ def forecast_answer(job: FailureJob, caveat: str) -> Brief:
     if job.trial_failure:
         return Brief(job.trial_failure, Rating.WARNING)
     if job.trial is None or not job.trial_query.is_current:
-        return Brief(tr("Simulating on a copy of the lab..."), outcome=draft.meaning)
+        return Brief(tr("Simulating on a copy of the lab..."), outcome=draft.meaning, code=PENDING)
     brief = with_guesses(job.trial.brief, job.cluster)
     if draft.mode is RANDOM:
         brief = replace(brief, outcome=draft.meaning)

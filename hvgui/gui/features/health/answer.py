@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hvgui.cluster.results.brief import Brief, Figure
+from hvgui.cluster.results.brief import PENDING, Brief, Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.style.translate import counted, tr
@@ -20,14 +20,14 @@ _LABELS = {
 def health_brief(report: HealthReport | None, *, is_outdated: bool) -> Brief:
     """Return the answer. `is_outdated`: the lab has changed since the report, so its good news no longer counts."""
     if report is None:
-        return Brief(tr("Checking the cluster..."))
+        return Brief(tr("Checking the cluster..."), code=PENDING)
     if report.rating.rank > report.rating_in_lab.rank and report.rating.is_trouble:
         headline = tr("The real cluster still needs attention")
         return Brief(headline, report.rating, outcome=report.verdict_in_lab, figures=_figures(report))
     if report.rating.is_trouble:
         return _of_trouble(report)
     if is_outdated or not report.is_complete:
-        return Brief(tr("Checking the cluster..."))
+        return Brief(tr("Checking the cluster..."), code=PENDING)
     if report.has_open_question:
         reason = tr("Some facts weren't read, and they could change that.")
         figures = _figures(report) or (Figure("0", tr("open findings")),)

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Tip, TipState
 from hvgui.cluster.results.assessment import Assessment
-from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended
+from hvgui.cluster.results.brief import PENDING, Brief, Remark, brief_of, extended
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.values.units import in_seconds
@@ -57,7 +57,7 @@ def _before(job: BalanceJob) -> Brief:
             brief = replace(brief, figures=(whole_time(job.forecast_seconds, job.forecast_range),))
         return extended(brief, remarks_of(draft.problems, Assessment()))
     if draft.plan is None or draft.is_checking:
-        return Brief(tr("Looking for migrations that would help..."))
+        return Brief(tr("Looking for migrations that would help..."), code=PENDING)
     problems = blockers(draft.problems) or (*draft.problems, *draft.later_warnings)
     remarks = caveats_of_many_moves(list(dict.fromkeys(problems))[:_MAX_PROBLEMS])
     return extended(plan_brief(job.cluster, draft.plan), remarks)

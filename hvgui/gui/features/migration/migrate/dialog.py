@@ -120,14 +120,13 @@ class MigrateDialog(JobDialog[MigrateJob]):
 
     def _add_to_answer(self) -> None:
         self.answer.keep_room_for_picture(self.graphs.height_for_two, can_shrink=True)
-        column = self.answer.column
         self.try_button = push_button(tr("Try other con&ditions"), "try other conditions", self.try_other_conditions)
         self.try_button.setProperty("role", "beside links")
         self.answer.details.row.addWidget(self.try_button)
         self.accuracy = link_button("", "accuracy", self._open_past_migrations)
         self.accuracy.setToolTip(tr("Compares the forecasts with the real times of past live migrations."))
         self.accuracy.hide()
-        column.addWidget(self.accuracy, 0, Qt.AlignmentFlag.AlignLeft)
+        self.answer.details.end_details_with(self.accuracy)
 
     def _add_overview(self, move_list: MoveList, cluster_view: ClusterView) -> None:
         """Several VMs look like a drain. The graphs of one VM are a click away."""

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_seconds
+from hvgui.cluster.values.units import format_forecast_seconds
 from hvgui.gui.graphs.painted.pass_chart import PassBar
 from hvgui.gui.graphs.plotting.plot import ShadedBand
 from hvgui.gui.measurements.migration_series import MigrationSeries
@@ -25,13 +25,13 @@ def label_bars(steady: SteadyTimes, vm: VmId, bars: Sequence[PassBar]) -> Iterat
             seconds = steady.hold_blackout(vm, bar.seconds)
         else:
             seconds = steady.hold((vm, "pass", bar.number), bar.seconds)
-        yield replace(bar, rough_text=format_seconds(seconds))
+        yield replace(bar, rough_text=format_forecast_seconds(seconds))
 
 
 def label_blackout(steady: SteadyTimes, vm: VmId, band: ShadedBand, forecast: MigrationSeries) -> ShadedBand:
     """Return the area of a forecast blackout with a steady label."""
     seconds = steady.hold_blackout(vm, forecast.blackout_seconds)
-    return replace(band, label=tr("blackout {length}", length=format_seconds(seconds)))
+    return replace(band, label=tr("blackout {length}", length=format_forecast_seconds(seconds)))
 
 
 def label_steps(

@@ -11,6 +11,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import (
+    PENDING,
     PROMISE,
     WHY,
     Brief,
@@ -95,7 +96,9 @@ def draft_answer(job: DrainJob) -> Brief:
     warnings = [problem for problem in draft.problems if problem not in blockers(draft.problems)]
     preview = job.forecast.preview
     if preview is None or not job.forecast.is_current:
-        waiting = Brief(job.forecast.failure or tr("Calculating the forecast..."))
+        waiting = Brief(tr("Calculating the forecast..."), code=PENDING)
+        if job.forecast.failure:
+            waiting = Brief(job.forecast.failure)
         return extended(waiting, (*notes, *remarks_of(warnings, Assessment())))
     if preview.forecast is None or preview.forecast.brief is None:
         remarks = (*remarks_of((*preview.refusals, *warnings), preview.consequences), *notes)

@@ -59,6 +59,7 @@ class DrainDialog(MovesDialog[DrainJob]):
     def __init__(self, context: CommandContext, job: DrainJob, form: DrainForm, view: MovesView) -> None:
         super().__init__(context, job, form, form.list, view)
         self.form = form
+        self.answer.move_remarks_to(form.remarks_column)
         if not job.backend.is_simulated:
             self.count_chart = view.add_chart(tr("VMs still to move"), Quantity.COUNT)
         view.picture.node_clicked.connect(self._choose_node)

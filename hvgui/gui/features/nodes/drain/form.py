@@ -19,7 +19,7 @@ from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.style.translate import tr, translated
-from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.controls import WrappedLabel, vbox
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.checks.migration_checks import live_migration_limit
@@ -78,6 +78,8 @@ class DrainForm(FormPage):
         self.list = MoveList(job.bridge, job.steady, self)
         self.hint = WrappedLabel(tr("Double-click a VM for its migration."), self, tone=Ink.MUTED)
         self.column.addWidget(self.how)
+        self.remarks_column = vbox(margins=(0, 8, 0, 0), spacing=8)
+        self.column.addLayout(self.remarks_column)
         self.column.addWidget(self.list, 1)
         self.column.addWidget(self.hint)
         self.column.addStretch(0)

@@ -11,7 +11,18 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.cluster.results.brief import RESTS_ON, WHY, Brief, Detail, Figure, Remark, brief_of, extended, sentences_of
+from hvgui.cluster.results.brief import (
+    PENDING,
+    RESTS_ON,
+    WHY,
+    Brief,
+    Detail,
+    Figure,
+    Remark,
+    brief_of,
+    extended,
+    sentences_of,
+)
 from hvgui.cluster.results.harm import Harm
 from hvgui.cluster.results.harm_answer import led_by_harm, redundancy_note
 from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast, NightFinding, Stage, VmNight
@@ -78,7 +89,7 @@ def plan_answer(planner: NightPlanner, cluster: Cluster) -> Brief:
         return Brief(planner.obstacle, NEUTRAL if planner.is_canceled else Rating.WARNING)
     unfinished = planner.unfinished
     if unfinished is None:
-        return Brief(tr("Simulating the night on a copy of the lab..."))
+        return Brief(tr("Simulating the night on a copy of the lab..."), code=PENDING)
     if planner.planning is None or planner.planning.estimate is None:
         return Brief(tr("The chart is unfinished. The verdict follows when the whole night has been simulated."))
     template = (

@@ -71,7 +71,7 @@ def answer_of(job: ImportJob, _view: ClusterView | None = None) -> Brief:
 def _while_drafting(job: ImportJob) -> Brief:
     draft = job.draft
     if draft.is_reading:
-        return Brief(tr("Reading the files..."))
+        return Brief(tr("Reading the files..."), code=PENDING)
     if draft.why_no_source:
         return Brief(draft.why_no_source, NEUTRAL if draft.is_reading_canceled else Rating.BAD)
     if draft.is_checking:
