@@ -98,22 +98,20 @@ def _why_no_failover(vm: VirtualMachine) -> WhyOffline:
     return WhyOffline(OfflineCode.FAILOVERS_USED_UP, vm.name, period_hours=vm.failover.period_hours)
 
 
-def _has_steady_demand(vm: VirtualMachine) -> bool:
-    return not vm.load.memory.noise and vm.load.memory.kind is CurveKind.CONSTANT
-
-
 def _lacks_bytes(vm: VirtualMachine) -> float:
     """Return how much Dynamic Memory a guest is still to get. Below 0, it releases that much."""
-    if not _has_steady_demand(vm):
+    if vm.load.memory.kind is not CurveKind.CONSTANT:
         return -vm.surplus_bytes  # A failure ends the wait of all balloons.
     settings = vm.memory.settings
     return target_bytes(vm.load.memory.level * settings.startup_bytes, settings) - vm.assigned_bytes
 
 
-def _is_adjusting(vm: VirtualMachine) -> bool:
+def _is_adjusting(vm: VirtualMachine, *, has_booted: bool = False) -> bool:
     """Return whether Dynamic Memory is known to change. A guest whose demand varies only releases its surplus."""
     if not vm.memory.settings.dynamic:
         return False
+    if vm.load.memory.noise and not (has_booted or vm.surplus_bytes):
+        return False  # With noise, memory comes to rest near its target, and not on it.
     return abs(_lacks_bytes(vm)) > _SETTLED_SHARE * vm.assigned_bytes
 
 
@@ -439,7 +437,7 @@ class _FailoverOnCopy:
 
     def _run(self, vm: VirtualMachine) -> None:
         self._end_task(replace(vm, state=VmState.RUNNING))
-        if _is_adjusting(vm):
+        if _is_adjusting(vm, has_booted=True):
             self._adjusting[vm.id] = None
 
     def _end_task(self, vm: VirtualMachine) -> None:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.settings import MigrationSettings
 from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve, MemorySettings
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.vms.memory_surplus import SURPLUS_TAKEN, balloon_wait_seconds
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -213,6 +213,40 @@ def test_failure_ends_the_wait_as_the_n_minus_1_rule_expects(noise: float, gigab
     lab.run(100)
     assert assigned_mib(lab) < 1300
     assert lab.world.cluster.vms[OTHER].is_running == (OTHER in expected.nodes) == (gigabytes < 8)
+
+
+def random_guest(number: int, drawn: Random):
+    if drawn.random() < 0.6:
+        demand_mib = drawn.uniform(1500, 3000)
+        settings = {"startup_mib": 2048, "minimum_mib": drawn.choice([512, 2048])}
+        vm = dynamic_guest(number, demand_mib, noise=drawn.choice([0, 0.02]), owner=number % 3, **settings)
+    else:
+        vm = guest(number, number % 3, drawn.choice([2, 3]))
+    return replace(vm, priority=drawn.choice([Priority.LOW, Priority.MEDIUM, Priority.HIGH]))
+
+
+@pytest.mark.quick_cases("10")
+@pytest.mark.parametrize("seed", range(40))
+def test_n_minus_1_rule_agrees_with_a_crash_after_noisy_demands_have_fallen(seed: int) -> None:
+    drawn = Random(seed)
+    vms = [random_guest(number, drawn) for number in range(9)]
+    if seed % 2:
+        vms = [replace(vm, resiliency_seconds=5.0) for vm in vms]
+    lab = MemoryLab(replace(memory_record(vms, 9, 3), profile=PROFILES["2022"]))
+    lab.run(40)
+    for vm in vms:
+        if vm.memory.settings.dynamic and drawn.random() < 0.7:
+            demand(lab, vm.id, drawn.uniform(300, 1200))
+    seconds_since_fall = drawn.choice([0, 3, 60, 230])
+    lab.run(seconds_since_fall)
+    expected = restarts_after(lab.world.cluster, [FIRST])
+    lab.ask(CrashNode(FIRST))
+    lab.run(700)
+    offline = {vm.id for vm in lab.world.cluster.vms.values() if not vm.is_running}
+    assert offline <= set(expected.offline)
+    # The rule doesn't know the average with which a node follows a noisy demand in the first seconds.
+    if seconds_since_fall >= 60:
+        assert offline == set(expected.offline)
 
 
 def test_balloons_wait_again_although_a_vm_has_found_no_host() -> None:
