@@ -4,7 +4,7 @@ Three things are fitted: the time to set a migration up, with the part that grow
 and how fast guests change their memory, which Windows doesn't measure. A slower cluster gets a lower limit for one
 stream. A faster one gets a higher limit and, once the network is the limit, more memory that is free to send (zero
 pages). Everything else stays the model's, so that larger and busier VMs and slower networks still count. If the real
-blackouts are longer than ours, ours get longer too.
+blackouts are longer than ours, ours get longer too. A long blackout that the log contradicts counts against a fit.
 
 The accuracy is judged by cross-validation: each migration is forecast by a fit that hasn't seen it.
 """
@@ -49,6 +49,9 @@ _WRITE_FACTORS = (1.0, 3.0, 0.3, 0.05)
 """How many times as fast as usual the guests may change their memory."""
 _WRITE_CHANGE_PENALTY = 0.004
 """By how much another write factor has to lower the average error. It shortens blackouts, so it needs evidence."""
+_BLACKOUT_TOLERANCE_SECONDS = 1.0
+_FALSE_BLACKOUT_WEIGHT = 0.25
+"""Beside the error of a duration. A false long blackout in about one of thirty moves outweighs the penalty above."""
 _RESERVE_FACTORS = (1.0, 0.5, 0.0)
 """Shares of the usual time to reserve memory, which rests on one old measurement. Slow copying explains more."""
 _RESERVE_CHANGE_PENALTY = 0.002
@@ -162,16 +165,20 @@ class _Fit:
         )
         # Candidates with the same share of zero pages can be forecast in one call.
         alike = groupby(candidates, key=lambda candidate: candidate.timings.least_zero_share)
-        seconds = np.concatenate([model.forecast(*group).seconds for _, group in alike])
+        forecasts = [model.forecast(*group) for _, group in alike]
+        seconds = np.concatenate([forecast.seconds for forecast in forecasts])
+        blackouts = np.concatenate([forecast.blackout_seconds for forecast in forecasts])
+        blackout_errors = _weigh_false_blackouts(blackouts.reshape(len(candidates), -1), migrations)
         self._copying = seconds.reshape(len(candidates), -1) - usual_setup
         """The seconds without the setup, by candidate and migration."""
-        self._errors = np.array([self._summed_errors(*pair) for pair in zip(candidates, self._copying, strict=True)])
+        self._errors = np.array(list(map(self._summed_errors, candidates, self._copying, blackout_errors)))
         """By candidate, setup time and fold."""
 
-    def _summed_errors(self, candidate: _Candidate, copying: Column) -> Column:
+    def _summed_errors(self, candidate: _Candidate, copying: Column, blackout_errors: Column) -> Column:
         forecasts = copying + self._setup_seconds
         # Not squared, so that the few migrations that went badly don't bend the fit.
         errors = np.abs(forecasts - self.real) / (forecasts + self.real) + self._setup_penalties
+        errors += blackout_errors
         if candidate.write_factor != 1.0:
             errors += _WRITE_CHANGE_PENALTY
         return np.array([errors[:, fold::_FOLDS].sum(axis=1) for fold in range(_FOLDS)]).T
@@ -193,6 +200,16 @@ class _Fit:
             candidate, setup = self._best_on([other for other in range(_FOLDS) if other != fold])
             forecasts[fold::_FOLDS] = self._copying[candidate, fold::_FOLDS] + self._setup_seconds[setup, fold::_FOLDS]
         return forecasts
+
+
+def _weigh_false_blackouts(simulated_seconds: Column, migrations: Sequence[PastMigration]) -> Column:
+    """Return an error for each simulated blackout that is clearly longer than the logged one, and else 0.
+
+    Durations alone hardly tell a fast network with busy guests from a slower one with quiet guests. Blackouts do.
+    """
+    logged_seconds = np.array([inf if past.blackout_seconds is None else past.blackout_seconds for past in migrations])
+    excess_seconds = np.maximum(simulated_seconds - logged_seconds - _BLACKOUT_TOLERANCE_SECONDS, 0.0)
+    return _FALSE_BLACKOUT_WEIGHT * excess_seconds / (simulated_seconds + logged_seconds)
 
 
 def _with_blackouts(

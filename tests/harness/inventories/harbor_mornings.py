@@ -15,13 +15,6 @@ def _row(inventory: Json, section: str, name: str, key: str = "Name") -> Json:
     return next(row for row in inventory[section] if row.get(key) == name)
 
 
-def _let_vms_explain_their_hosts(inventory: Json) -> None:
-    """Raise the sampled loads on two nodes to their hosts' 12 %. With the lower ones, a drain of HV1 is amber."""
-    for node, factor in (("HV2", 2.612), ("HV4", 3.024)):
-        for vm in _row(inventory, "samples", node, "ComputerName")["VMs"]:
-            vm["CpuPercent"] *= factor
-
-
 def _dead_switches(inventory: Json) -> None:
     for host in inventory["hosts"][1:]:
         for adapter in host["NetAdapters"][:2]:
@@ -99,7 +92,6 @@ def inventory_file(morning: str, folder: Path) -> Path:
     if morning == "wharf":
         return _FOLDER / "wharf.json"
     inventory = json.loads((_FOLDER / "harbor.json").read_text(encoding="utf-8"))
-    _let_vms_explain_their_hosts(inventory)
     for change in _CHANGES[morning]:
         change(inventory)
     path = folder / "harbor.json"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import random
 from datetime import timedelta
 
@@ -17,6 +18,7 @@ from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
 from hvgui.requests.migration.live_migration import LiveMigrate
+from tests.harness.inventories.harbor_mornings import inventory_file
 from tests.harness.inventories.measured_inventories import READ_AT, findings_with, imported, inventory, migration, vm
 
 SIZES = (2, 4, 8, 16, 32, 64)
@@ -59,6 +61,17 @@ def test_engine_takes_as_long_as_the_real_cluster_did(transport, fixed, gib_per_
     assert record.past_migrations.uncalibrated_within_share > record.past_migrations.within_share
     assert findings_with(result, "30 past migrations: forecasts are within")
     assert origin_of(record, Input.MIGRATION_SPEED, record.profile).source is Source.MEASURED
+
+
+@pytest.mark.parametrize(("logged_blackout", "has_quieter_guests"), [("0.6", True), ("4.5", False), (None, False)])
+def test_only_logged_blackouts_decide_between_fits_with_equal_durations(logged_blackout, has_quieter_guests, tmp_path):
+    harbor = json.loads(inventory_file("harbor", tmp_path).read_text(encoding="utf-8"))
+    for event in harbor["migrationEvents"]:
+        if event["Id"] == 20415 and event["Properties"][0] == "SQL1":
+            event["Properties"][2:] = [logged_blackout] if logged_blackout else []
+    past = imported(harbor, tmp_path).record.past_migrations
+    assert len(past.migrations) == 36
+    assert (past.write_factor < 1.0) == has_quieter_guests
 
 
 def test_stated_accuracy_is_as_wide_as_the_scatter(tmp_path) -> None:
