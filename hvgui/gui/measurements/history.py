@@ -48,12 +48,6 @@ class GraphHistory(QObject):
         self._hidden_after_ns: int | None = None
         self._past = PastMetrics(bridge, self)
         self._past.changed.connect(self.past_came)
-        self.long_span_seconds: float | None = None
-        """The time span that the user has selected, if only a recording has it. Other windows don't remember it."""
-        self.proposed_span_seconds: float | None = None
-        """The time span that a step of the tour wants its page to open with."""
-        self.large_chart_title = ""
-        """The graph that was last shown large. The next object's page opens on it too."""
         self._long_pasts: dict[float, PastMetrics] = {}
         """The past metrics of a recording that reach further back, by their length. The longer ones are coarser."""
         if bridge.time_ns > 0:
@@ -166,7 +160,7 @@ class GraphHistory(QObject):
     def _past_since(self, since_seconds: float) -> PastMetrics:
         """Return the earlier measurements for a graph that begins at a moment."""
         following = self._bridge.following
-        if following is None or following.recorded_from_ns is None or self.long_span_seconds is None:
+        if following is None or following.recorded_from_ns is None:
             return self._past
         span_seconds = round(self.now_seconds - max(since_seconds, in_seconds(following.recorded_from_ns)))
         if span_seconds <= PAST_SECONDS:

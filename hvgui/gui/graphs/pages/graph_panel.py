@@ -16,6 +16,7 @@ from hvgui.gui.cards.panels import PageBackground
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.exporting.graph_menu import fill_graph_menu
 from hvgui.gui.graphs.pages.chart_gallery import ChartGallery
+from hvgui.gui.graphs.pages.choices import graph_choices_of
 from hvgui.gui.graphs.plotting.plot import ChartStyle
 from hvgui.gui.measurements.history import history_of
 from hvgui.gui.model.scheduling.plain_timer import timer
@@ -43,6 +44,7 @@ class GraphPanel(PageBackground):
         super().__init__(parent)
         self.bridge = bridge
         self.history = history_of(bridge)
+        self._shared_choices = graph_choices_of(bridge)
         self._proposed_span_seconds: float | None = None
         self.setAccessibleName(title)
         self.status = ElidedLabel(self)
@@ -75,12 +77,12 @@ class GraphPanel(PageBackground):
         """Add a chart after the others."""
         chart = Chart(style, self.charts.panel, min_plot_height=PAGE_PLOT_HEIGHT)
         self.charts.add(chart)
-        if style.title == self.history.large_chart_title:
+        if style.title == self._shared_choices.large_chart_title:
             self.charts.choose(chart)
         return chart
 
     def _remember_chart(self, title: str) -> None:
-        self.history.large_chart_title = title
+        self._shared_choices.large_chart_title = title
 
     def offer_spans(self) -> None:
         """Let the user select the time span, which is remembered for all panels."""
@@ -91,13 +93,13 @@ class GraphPanel(PageBackground):
                 self.choice.addItem(tr(label), seconds)
         wanted = remembered_number("graphs/span-seconds", SPANS_SECONDS[0])
         index = SPANS_SECONDS.index(wanted) if wanted in SPANS_SECONDS else 0
-        if self.history.long_span_seconds is not None:
-            index = len(SPANS_SECONDS) + _LONG_SPANS_SECONDS.index(self.history.long_span_seconds)
+        if self._shared_choices.long_span_seconds is not None:
+            index = len(SPANS_SECONDS) + _LONG_SPANS_SECONDS.index(self._shared_choices.long_span_seconds)
         self.choice.setCurrentIndex(index)
 
     def _follow_proposed_span(self) -> None:
         """Select a newly proposed time span. It isn't the user's choice, so it isn't remembered."""
-        proposed_seconds = self.history.proposed_span_seconds
+        proposed_seconds = self._shared_choices.proposed_span_seconds
         if proposed_seconds == self._proposed_span_seconds:
             return
         self._proposed_span_seconds = proposed_seconds
@@ -148,9 +150,9 @@ class GraphPanel(PageBackground):
             chosen = self.choice.currentData()
             if chosen in SPANS_SECONDS:
                 remember("graphs/span-seconds", chosen)
-                self.history.long_span_seconds = None
+                self._shared_choices.long_span_seconds = None
             elif chosen in _LONG_SPANS_SECONDS:
-                self.history.long_span_seconds = chosen
+                self._shared_choices.long_span_seconds = chosen
             for chart in self.findChildren(Chart):
                 chart.show_all()
             self.refresh_if_seen()

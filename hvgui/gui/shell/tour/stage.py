@@ -14,6 +14,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.availability import availability_of
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OPENS_UNSEEN, OpenMode, finish_assemblies, import_named, open_in_steps
+from hvgui.gui.graphs.pages.choices import graph_choices_of
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.tour.changes import TourChanges
@@ -150,9 +151,7 @@ class TourStage:
 
     def propose_span(self, seconds: float | None) -> None:
         """Set the time span that the graphs of pages open with, or with None leave it to the user."""
-        from hvgui.gui.measurements.history import history_of  # noqa: PLC0415  the lab's first paint doesn't need it
-
-        history_of(self._bridge).proposed_span_seconds = seconds
+        graph_choices_of(self._bridge).proposed_span_seconds = seconds
 
     def offer_comparisons(self, *, is_offered: bool) -> None:
         """Show or hide the list in Compare, which would lead away from the chapter."""

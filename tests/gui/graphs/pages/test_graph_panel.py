@@ -274,3 +274,13 @@ def test_deleted_vm_leaves_a_message(qtbot: QtBot, bridge: Bridge, session: Scri
     play(bridge, session, [Frame(NANOSECONDS, Pace(), Changes(removed_vms=(VmId(0),)))])
     panel.refresh()
     assert panel.status.whole_text() == "This VM is no longer in the cluster."
+
+
+def test_next_page_opens_on_the_chart_that_was_large(qtbot: QtBot, bridge: Bridge) -> None:
+    first = NodePanel(bridge, NodeId(0))
+    qtbot.addWidget(first)
+    first.charts.choose(first.memory)
+    second = NodePanel(bridge, NodeId(1))
+    qtbot.addWidget(second)
+    assert second.memory.isVisibleTo(second)
+    assert not second.cpu.isVisibleTo(second)
