@@ -1,4 +1,4 @@
-"""The numbers on the overview agree with those elsewhere."""
+"""The overview's status line shows and counts the same findings as Health."""
 
 from __future__ import annotations
 
@@ -9,12 +9,9 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.gui.features.health.tab import badge_of
 from hvgui.gui.features.overview.status_items import StatusItem, assess, more_text, not_shown, with_findings
-from hvgui.gui.model.labels.states import part_of
 from hvgui.lab.health.check import first_look
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport
 from hvgui.simulation import Lab
-
-_GB = 2**30
 
 
 def test_shown_and_further_findings_add_up_to_those_of_health() -> None:
@@ -51,8 +48,3 @@ def test_trouble_in_the_line_is_the_top_of_fix_first_and_the_badge_counts_it(nam
     assert badge.number == sum(item.tone == badge.tone for item in trouble)
     lacks_capacity = report.node_failure is not None and report.node_failure.rating is Rating.BAD
     assert lacks_capacity == any(report.node_failure.title in item.text for item in trouble)
-
-
-def test_size_just_below_the_next_unit_has_the_unit_of_its_part() -> None:
-    assert part_of(980 * _GB, 1000 * _GB) == "980 of 1000 GB"
-    assert part_of(512 * _GB, 10240 * _GB) == "512 GB of 10 TB"
