@@ -103,8 +103,11 @@ def repaint_card(painter: QPainter, placed: PlacedCard, before: PlacedCard, inks
             kept_vms.add(tile.vm)
         else:
             # With the gap around its face, into which a scaled screen blurs the edge.
-            left, top = round(rect.left()), round(rect.top())
-            area += QRegion(left, top, round(rect.right()) - left, round(rect.bottom()) - top)
+            left = round(rect.left())
+            top = round(rect.top())
+            width = round(rect.right()) - left
+            height = round(rect.bottom()) - top
+            area += QRegion(left, top, width, height)
     painter.setClipRegion(area)
     paint_card(painter, placed, inks, is_small=False, without=kept_vms)
 

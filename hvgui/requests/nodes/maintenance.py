@@ -316,7 +316,9 @@ class PatchNodes(JoinedRequest, frozen=True, tag="patch-nodes"):
 
     def _batch_surplus_warnings(self, cluster: Cluster) -> Iterator[Problem]:
         """Warn if the VMs of a batch only fit without a surplus. `emptying_problems` looks at single nodes."""
-        for batch in self.batches(cluster) if cluster.has_memory_surplus else ():
+        if not cluster.has_memory_surplus:
+            return
+        for batch in self.batches(cluster):
             vms = [vm for node in batch for vm in still_there(cluster, node)]
             others = [node.id for node in cluster.open_nodes if node.id not in batch]
             if len(batch) > 1 and needs_surplus(cluster, vms, others):
