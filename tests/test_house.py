@@ -1,4 +1,4 @@
-"""The project as a whole: its docstrings, what it ships, and that nothing ties it to one machine."""
+"""The project as a whole: its docstrings, its problem codes, what it ships, and that nothing ties it to one machine."""
 
 from __future__ import annotations
 
@@ -16,16 +16,22 @@ import zipfile
 from collections.abc import Iterator
 from operator import attrgetter
 from pathlib import Path
+from typing import NamedTuple
 
 import pytest
 from bootstrap import NEWEST_PYTHON
 
 import hvgui
+from hvgui.cluster.records.events import event_help
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
+from tests.harness.problem_codes import CodeIndex
 
 TOP = Path(__file__).resolve().parents[1]
 SOURCES = sorted((TOP / "hvgui").rglob("*.py"))
 NAMES_OF_OTHER_PROGRAMS = {"find_dirty_block", "migration_iteration_run", "ram_save_pending"}
 """Functions of QEMU that docstrings name as sources."""
+CODES_WITHOUT_A_PROBLEM = {"unmet-demand"}
+"""They only tie a needed fact to a condition that the forecast answers."""
 TEXT = {
     ".py",
     ".toml",
@@ -54,25 +60,48 @@ Words = dict[str, tuple[set[str], str]]
 Definition = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
 
 
+class Parsed(NamedTuple):
+    trees: Trees
+    words: Words
+    codes: CodeIndex
+
+
 @pytest.fixture(scope="module")
-def parsed() -> tuple[Trees, Words]:
+def parsed() -> Parsed:
     """Every module of hvgui, parsed once: that takes seconds."""
     trees: Trees = {}
     words: Words = {}
+    codes = CodeIndex()
     for path in SOURCES:
         name = path.relative_to(TOP).as_posix()
         tree = trees[name] = ast.parse(path.read_text(encoding="utf-8"), filename=name)
-        words[name] = _words(tree)
+        nodes = _list_nodes(tree)
+        words[name] = _words(nodes)
+        codes.add_module(_module_name(name), nodes)
         # Whole trees would keep the garbage collector busy for longer than the tests take.
         for function in list(functions(tree)):
             function.body[1:] = [statement for statement in function.body[1:] if any(definitions(statement))]
-    return trees, words
+    return Parsed(trees, words, codes)
+
+
+def _list_nodes(tree: ast.Module) -> list[ast.AST]:
+    """Return all nodes, with parents before their children. `ast.walk` takes far longer."""
+    nodes: list[ast.AST] = [tree]
+    for node in nodes:
+        if isinstance(node, (ast.Name, ast.Constant)):
+            continue
+        for value in vars(node).values():
+            if type(value) is list:
+                nodes += [child for child in value if isinstance(child, ast.AST)]
+            elif isinstance(value, ast.AST):
+                nodes.append(value)
+    return nodes
 
 
 @pytest.fixture
-def trees(parsed: tuple[Trees, Words]) -> Trees:
+def trees(parsed: Parsed) -> Trees:
     """The modules, with only the docstring and the definitions in each function."""
-    return parsed[0]
+    return parsed.trees
 
 
 def definitions(node: ast.AST) -> Iterator[Definition]:
@@ -137,9 +166,9 @@ def _overrides_documented_method(module: str, qualified_name: str, documented: s
     return False
 
 
-def test_docstrings_name_what_exists(parsed: tuple[Trees, Words]) -> None:
+def test_docstrings_name_what_exists(parsed: Parsed) -> None:
     """Names of Windows and examples are in backticks too, so only those that look like hvgui's own are checked."""
-    trees, all_words = parsed
+    trees, all_words, _ = parsed
     words = {name: found for name, found in all_words.items() if "/compatibility/" not in name}
     known = {*dir(builtins), *NAMES_OF_OTHER_PROGRAMS, *(word for code, _ in words.values() for word in code)}
     known |= {part for name in trees for part in name.removesuffix(".py").split("/")}
@@ -153,11 +182,11 @@ def test_docstrings_name_what_exists(parsed: tuple[Trees, Words]) -> None:
     assert missing == []
 
 
-def _words(tree: ast.Module) -> tuple[set[str], str]:
+def _words(nodes: list[ast.AST]) -> tuple[set[str], str]:
     """Return the names and the words in strings that a module's code has, and its docstrings, one a line."""
     code: list[str] = []
     docstrings: dict[ast.AST, str] = {}
-    for node in ast.walk(tree):
+    for node in nodes:
         if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
             docstrings[node.value] = str(node.value.value).replace("\n", " ")
         elif node not in docstrings:
@@ -165,10 +194,10 @@ def _words(tree: ast.Module) -> tuple[set[str], str]:
     return set(re.findall(r"\w+", " ".join(code))), "\n".join(docstrings.values())
 
 
-def test_docstrings_name_their_subject(parsed: tuple[Trees, Words]) -> None:
+def test_docstrings_name_their_subject(parsed: Parsed) -> None:
     """A tooltip shows a docstring without its class and its neighbors."""
     bare_opening = re.compile(r"(return )?((whether|when|why|what) )?(it|its|they|them|their|the same for)\b", re.I)
-    _, words = parsed
+    words = parsed.words
     unclear = [
         f"{name}: {docstring}"
         for name, (_, docstrings) in words.items()
@@ -186,6 +215,15 @@ def test_only_functions_that_return_a_value_say_so(trees: Trees) -> None:
         if isinstance(function.returns, ast.Constant) and re.match(r"Return (?!to )", ast.get_docstring(function) or "")
     ]
     assert wrong == []
+
+
+def test_every_code_that_is_compared_is_made_somewhere(parsed: Parsed) -> None:
+    """A branch that waits for a renamed or misspelled code is never taken, and nothing else would tell."""
+    dead = parsed.codes.find_dead_codes()
+    # The codes of Health's findings and of events are partly composed, so their catalogues stand for them.
+    known = {*CHECK_OF_KIND, *event_help(), *CODES_WITHOUT_A_PROBLEM}
+    assert {code: module for code, module in dead.items() if code not in known} == {}
+    assert dead.keys() >= CODES_WITHOUT_A_PROBLEM
 
 
 def shipped_texts() -> Iterator[Path]:

@@ -97,7 +97,6 @@ DRAIN_ENDINGS = {
 }
 PLAN_ENDINGS = {
     "maintenance-completed": WorkEnding.COMPLETED,
-    "maintenance-succeeded": WorkEnding.COMPLETED,
     "maintenance-failed": WorkEnding.FAILED,
     "maintenance-cancelled": WorkEnding.CANCELLED,
 }

@@ -9,6 +9,7 @@ import pytest
 
 import hvgui
 from hvgui.cluster.records.events import EVENT_NUMBERS, Event, Level, event_help, help_for
+from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.rules.network.switches import SWITCH_LEARNED
 from hvgui.cluster.rules.vms.memory_surplus import SURPLUS_TAKEN
@@ -21,7 +22,8 @@ ENDS = [state.value for state in TaskState if state.has_ended and state is not T
 def codes_of_the_engine() -> set[str]:
     """Return the codes in the source, and those composed of a task's kind and result."""
     found = {f"{kind.value}-{end}" for kind in TaskKind for end in ENDS}
-    found |= {f"maintenance-{end}" for end in ENDS} | {f"{kind}-began" for kind in ("import-vm", "clone-vm", "new-vm")}
+    found |= {f"maintenance-{state.value}" for state in PlanState if state not in (PlanState.NONE, PlanState.RUNNING)}
+    found |= {f"{kind}-began" for kind in ("import-vm", "clone-vm", "new-vm")}
     for path in (Path(hvgui.__file__).parent / "engine").rglob("*.py"):
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
             if isinstance(node, ast.Call):
