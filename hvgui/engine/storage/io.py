@@ -33,7 +33,7 @@ from hvgui.engine.physics import storage
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.physics.storage import REDIRECTED, Column, Served, StorageLayout, Wanted
 from hvgui.engine.state.flows import redirection_owner
-from hvgui.engine.storage.latency import Routes
+from hvgui.engine.storage.latency import PassingJobs, Routes, vm_of_flow
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import RedirectionKey, World
@@ -196,7 +196,11 @@ def _add_pool_traffic(cluster: Cluster, by_node: list[float], traffic: dict[Link
 
 
 def _reduce_capacity(world: World, row: int, capacity: float, taken: float) -> None:
-    world.flows.sharing.set_capacity(row, max(capacity - taken, MIN_PART * capacity))
+    world.flows.sharing.set_capacity(row, _room_beside(capacity, taken))
+
+
+def _room_beside(capacity: float, taken: float) -> float:
+    return max(capacity - taken, MIN_PART * capacity)
 
 
 def wanted_now(world: World, layout: StorageLayout) -> Wanted:
@@ -300,7 +304,7 @@ def io_metrics(
     is_redirected = demand.way == REDIRECTED
     redirected = storage.summed(layout.lun[is_redirected], moved[is_redirected], rows)
     lun_bytes = storage.summed(layout.lun, moved, rows)
-    routes = Routes(world, layout)
+    routes = Routes(world, layout, _find_passing_jobs(world, job_bytes_per_second or {}))
     entry_routes = routes.of_entries(demand)
     latency = routes.lun_seconds(san_seconds, demand)
     volume_latency = latency + routes.detour_seconds(demand, entry_routes)
@@ -333,6 +337,26 @@ def io_metrics(
             busy_devices=tuple(routes.busy_devices),
         ),
     )
+
+
+def _find_passing_jobs(world: World, traffic: JobTraffic) -> dict[SanId, PassingJobs]:
+    """Return the jobs that are in the traffic of a SAN, but don't share its row because they are redirected."""
+    if not traffic or not world.layouts.is_redirected(world.cluster):
+        return {}
+    sharing = world.flows.sharing
+    vm_by_flow = {flow: vm_of_flow(world, flow) for flows in sharing.members.values() for flow in flows}
+    taken_by_guests = background_of(world)
+    passing = {}
+    for san, rates_by_vm in traffic.items():
+        direct_flows = sharing.members.get(world.rows.san(san), ())
+        rates = {}
+        for flow, vm in sorted(vm_by_flow.items()):
+            if vm is not None and vm in rates_by_vm and flow not in direct_flows and sharing.rates[flow] > 0.0:
+                rates[flow] = sharing.rates[flow]
+        if rates:
+            capacity = float(layout_of(world).san_bytes_per_second[san])
+            passing[san] = PassingJobs(rates, _room_beside(capacity, taken_by_guests[san]))
+    return passing
 
 
 def serve_guests(

@@ -11,7 +11,6 @@ import msgspec
 
 from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve, MemoryRegion, WritePattern
 from hvgui.cluster.rules.knowledge.stand_ins import StandIns
-from hvgui.cluster.rules.vms.peak_demand import ASSUMED_DEMAND_NOISE
 from hvgui.cluster.values.units import PAGE_BYTES
 
 CPU_NOISE = 0.15
@@ -72,7 +71,7 @@ def assumed_load(guest: KnownGuest) -> Load:
     """Return a constant load at the observed level, with some noise."""
     return Load(
         cpu=LoadCurve(level=guest.usual_cpu, noise=CPU_NOISE),
-        memory=LoadCurve(level=guest.demand_share, noise=ASSUMED_DEMAND_NOISE),
+        memory=LoadCurve(level=guest.demand_share, noise=0.02),
     )
 
 

@@ -17,7 +17,6 @@ from hvgui.cluster.records.vm_settings import CurveKind, Guest, GuestMemory, Loa
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.vms.guests import system_of
-from hvgui.cluster.rules.vms.peak_demand import TABLE_PEAK_SECONDS
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, format_link_speed
 from hvgui.exchange.building.cluster_builder import (
@@ -41,7 +40,8 @@ from hvgui.exchange.tables.table import ListedInventory, ListedVm, MeasuredLoad
 _PLACES_PER_CONTROLLER = 64
 _MAX_LIMITS_NAMED = 20
 _PEAK_SHARE = 0.05
-"""An estimate of the share of the time for which a VM is at its measured peak."""
+_PEAK_SECONDS = 300.0
+"""Estimates: for what share of the time a VM is at its measured peak, and for how long at a time."""
 _NAMESPACE = uuid.UUID("2f9f1b0a-64c1-4d67-9a35-5a5e0d2a3c10")
 """VMs without an ID get one derived from this namespace, their position and their name."""
 _NO_FILE_NAME = re.compile(r'[<>:"/\\|?*\x00-\x1f]+')
@@ -73,9 +73,6 @@ def _with_measured(load: Load, vm: ListedVm) -> Load:
     """Return a load with the curves that the table has measurements for."""
     measured = {"cpu": vm.cpu_load, "memory": vm.memory_load, "disk_iops": vm.iops_load}
     curves = {name: _curve(values) for name, values in measured.items() if values is not None}
-    if "memory" in curves:
-        # By this period, `source_of_demand` tells even a steady demand from one that was entered in the lab.
-        curves["memory"] = msgspec.structs.replace(curves["memory"], period_seconds=TABLE_PEAK_SECONDS)
     return msgspec.structs.replace(load, **curves) if curves else load
 
 
@@ -85,7 +82,7 @@ def _curve(load: MeasuredLoad) -> LoadCurve:
         return LoadCurve(level=load.average)
     share = min(_PEAK_SHARE, load.average / load.peak / 2)
     level = (load.average - share * load.peak) / (1 - share)
-    return LoadCurve(CurveKind.BURSTY, level, load.peak - level, period_seconds=TABLE_PEAK_SECONDS, burst_share=share)
+    return LoadCurve(CurveKind.BURSTY, level, load.peak - level, period_seconds=_PEAK_SECONDS, burst_share=share)
 
 
 class _PlannedCluster:

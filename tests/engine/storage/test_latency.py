@@ -94,6 +94,15 @@ def test_only_vms_that_share_the_device_wait_for_all_that_is_in_progress(device)
     assert busy.volume_latency_seconds[VOLUME1] == pytest.approx(sum(both) / 2)
 
 
+def test_redirected_job_waits_in_the_san_like_a_direct_one_of_its_speed():
+    redirected = sample_with("redirected", 100e6, jobs=1, san_bytes_per_second=150e6)
+    load = read_storage_load(redirected.disks, SAN, {0}, is_running=True)
+    direct = sample_with("path", load.job_bytes_per_second, jobs=1, san_bytes_per_second=150e6)
+    assert load.slowed_vm_bits >> _STRANGER
+    expected_seconds = disk_latency_seconds(direct, _STRANGER)
+    assert disk_latency_seconds(redirected, _STRANGER) == pytest.approx(expected_seconds, rel=0.02)
+
+
 def test_operations_wait_either_in_a_busy_san_or_on_a_full_path():
     sample = sample_with("path", 100e6, jobs=1, san_bytes_per_second=150e6)
     load = read_storage_load(sample.disks, SAN, {0}, is_running=True)
