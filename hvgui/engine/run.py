@@ -21,7 +21,7 @@ import hvgui.engine.procedures.handlers  # noqa: F401 - registers them
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.values.ids import TaskId
-from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.engine import dynamic_memory
 from hvgui.engine.automation import automatic_moves, drain, failback
 from hvgui.engine.cluster_service import failover, isolation, joining, membership
@@ -43,6 +43,7 @@ from hvgui.engine.state.procedure import ProcedureDue
 from hvgui.engine.state.world import Sink, World
 from hvgui.engine.storage import coordinators, growth, lost_access, pool, pool_repair
 from hvgui.engine.storage import io as storage_io
+from hvgui.requests.checks.memory_shortage import check_at
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import Problem, blockers, why_not_simulated
 from hvgui.requests.core.request import Request
@@ -111,7 +112,7 @@ def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], 
 
     With `should_stop`, some of its consequences may be left for the next call of `advance_to`.
     """
-    problems = request.check(world.cluster)
+    problems = check_at(world.cluster, request, in_seconds(world.now_ns))
     stopped_by = blockers(problems)
     if unknown := why_not_simulated(stopped_by):
         text = f"Not simulated: {request.title(world.cluster)}. {unknown}"

@@ -48,6 +48,8 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The integration services that were turned on, but got no answer from the guest."""
     peak_demand_bytes: int | None = None
     """The highest single reading of the guest's memory demand. None: there is none besides the VM's load."""
+    listed_demand_bytes: int | None = None
+    """The peak of the demand that a table gave the VM, once the lab has replaced that. 0: it isn't from the table."""
 
 
 NOTHING_REPORTED = GuestReport()

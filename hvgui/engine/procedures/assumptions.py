@@ -18,10 +18,7 @@ from hvgui.cluster.rules.knowledge.assumptions import Assumed, Assumption, Runni
 from hvgui.cluster.rules.knowledge.gaps import mark_entered
 from hvgui.cluster.rules.knowledge.unread_settings import changed_settings, note_defaults
 from hvgui.engine.state import record_updates
-from hvgui.requests.core.entered_values import (
-    ENTERABLE,
-    confirmed_keys,
-)
+from hvgui.requests.core.entered_values import ENTERABLE, confirmed_keys
 from hvgui.requests.core.guesses import NotKnown
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
@@ -45,6 +42,8 @@ def noting_entered_defaults(cluster: Cluster, request: Request) -> Iterator[None
         return
     changed_before = changed_settings(cluster, _subject_of(cluster, request))
     for key in confirmed_keys(cluster, request):
+        if key == "memory.minimum":
+            continue  # It shares its fact with the maximum, which would then be judged as if it were known.
         changed_before.update(fact for fact in ENTERABLE[key].facts if isinstance(fact, OptionalSetting))
     if _sets_new_maximum(cluster, request):
         changed_before.add(OptionalSetting.MEMORY_LIMITS)

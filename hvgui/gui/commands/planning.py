@@ -53,7 +53,10 @@ class Planning:
 
     def add(self, request: Request, cluster: Cluster) -> None:
         """Check one more request."""
-        problems = request.check(cluster)
+        self.add_checked(request, request.check(cluster))
+
+    def add_checked(self, request: Request, problems: tuple[Problem, ...]) -> None:
+        """Add a request with the result of its check."""
         blocking = blockers(problems)
         if blocking:
             self._staying.append((request, blocking[0]))

@@ -13,6 +13,7 @@ from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.planning import CommandPlan, Planning, does_damage
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal, WantedStep
@@ -27,6 +28,7 @@ from hvgui.gui.widgets.controls import enable_unless
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.forms.fields import Field, sentence
+from hvgui.requests.checks.memory_shortage import check_at
 from hvgui.requests.core.problems import Problem, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
@@ -150,13 +152,16 @@ class RequestReview(QObject):
             self._refuse_unreadable(unreadable)
             return
         planning = Planning()
+        bridge = self._context.bridge
+        now_seconds = 0.0 if bridge is None else in_seconds(bridge.time_ns)
         cluster = self._context.cluster
         for vm in self.shut_down_later:
             if vm in cluster.vms and cluster.vms[vm].is_running:
                 cluster = after_shutdown(cluster, vm)
         try:
             for request in self._requests():
-                planning.add(request, cluster if self.shut_down_later else self._context.cluster)
+                present = cluster if self.shut_down_later else self._context.cluster
+                planning.add_checked(request, check_at(present, request, now_seconds))
                 yield
         except ValueError as error:
             self._refuse_incomplete(sentence(error))

@@ -14,11 +14,19 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import explained_source, source_of
 from hvgui.cluster.rules.vms.dynamic_memory import QUANTUM_BYTES, is_starving
-from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, find_peak_demand, may_demand_more
+from hvgui.cluster.rules.vms.peak_demand import (
+    DemandBasis,
+    PeakDemand,
+    find_peak_demand,
+    forget_past_demand,
+    may_demand_more,
+)
 from hvgui.cluster.rules.vms.shortage_times import ALWAYS, ShortageTimes, describe_times_above
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, format_bytes, format_compared_bytes
 from hvgui.requests.core.entered_values import ENTERABLE
 from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import Request
 
 DEMAND_ABOVE_LIMIT = "demand-above-limit"
 
@@ -97,6 +105,20 @@ def find_shortage(
         limit = (limit_bytes + QUANTUM_BYTES / 2) / peak.startup_bytes
         times = describe_times_above(peak.curve, limit, cluster.calendar, has_weekdays=has_weekdays(cluster, vm, peak))
     return MemoryShortage(vm, settings, peak, times, _propose_cure(cluster, vm, settings, peak.size_bytes))
+
+
+def check_at(cluster: Cluster, request: Request, now_seconds: float) -> tuple[Problem, ...]:
+    """Check a request, without warning of a demand that is over. The cluster alone doesn't know the time."""
+    problems = request.check(cluster)
+    if not any(problem.code == DEMAND_ABOVE_LIMIT for problem in problems):
+        return problems
+    present = forget_past_demand(cluster, getattr(request, "vm", VmId(-1)), now_seconds)
+    if present is cluster:
+        return problems
+    # Only this warning is replaced, so that the clock never decides what is refused.
+    shortages = [problem for problem in request.check(present) if problem.code == DEMAND_ABOVE_LIMIT]
+    others = [problem for problem in problems if problem.code != DEMAND_ABOVE_LIMIT]
+    return (*others, *shortages)
 
 
 def is_limit_assumed(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> bool:

@@ -35,6 +35,7 @@ from hvgui.cluster.rules.storage.new_files import clustered_folder, new_folder
 from hvgui.cluster.rules.storage.storage_access import others_with
 from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.rules.vms.guests import has_drivers_in_kernel, is_linux, starts_with_uefi, system_of, usual_guest
+from hvgui.cluster.rules.vms.peak_demand import note_made_in_lab
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
 from hvgui.cluster.rules.vms.workloads import WORKLOADS, Workload, by_the_clock, regions_of
@@ -378,6 +379,7 @@ def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
         generation=wish.generation,
         automatic_checkpoints=False if cluster.profile.has_automatic_checkpoints else None,
     )
+    machine = note_made_in_lab(cluster, machine)
     if wish.workload in WORKLOADS:
         machine = _with_workload(machine, WORKLOADS[wish.workload], wish)
     if wish.iso:

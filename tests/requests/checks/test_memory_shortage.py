@@ -11,10 +11,12 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve, MemorySettings
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.vms.peak_demand import DemandBasis
+from hvgui.cluster.rules.vms.peak_demand import DemandBasis, find_peak_demand
 from hvgui.cluster.values.units import GIB, MIB
+from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.reading import read_inventory
@@ -25,7 +27,8 @@ from hvgui.lab.forecasts.demand_course import calculate_course, choose_span
 from hvgui.requests.checks.memory_shortage import DEMAND_ABOVE_LIMIT, find_shortage, is_limit_assumed
 from hvgui.requests.conditions.checked import check_conditions
 from hvgui.requests.core.problems import blockers
-from hvgui.requests.vms.memory_and_processors import ResizeVm, SetMemory
+from hvgui.requests.vms.create_and_delete import NewVm, new_machine
+from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 from hvgui.shipped import shipped_file
 from tests.harness.clusters.small_cluster import small_vm
@@ -141,6 +144,16 @@ def test_ramp_that_has_fallen_no_longer_counts():
     assert judge(falling, now_seconds=160) is None
 
 
+@pytest.mark.parametrize(("swing", "warns_later"), [(-5, False), (-1, True)])
+def test_request_only_warns_of_what_is_left_of_a_ramp(swing, warns_later):
+    vm = build_guest(LoadCurve(CurveKind.RAMP, 10, swing, 2, peak_seconds=2), state=VmState.OFF)
+    lab = MemoryLab(memory_record([vm]))
+    for second, is_warned in ((1, True), (5, warns_later)):
+        lab.until(second)
+        outcome = run.apply(lab.world, SetMemory(vm.id, vm.memory.settings), Recorder())
+        assert (DEMAND_ABOVE_LIMIT in {problem.code for problem in outcome.problems}) is is_warned
+
+
 def test_requests_that_restart_a_vm_warn_too():
     vm = small_vm(gigabytes=8)
     cluster = Cluster(memory_record([vm]))
@@ -208,6 +221,7 @@ def test_maximum_that_was_applied_is_no_longer_assumed(is_dynamic, tmp_path):
     listed = measured.vm(1, gib=4) | {"DynamicMemoryEnabled": is_dynamic, "State": "Off"}
     lab = MemoryLab(measured.imported(measured.inventory(listed), tmp_path).record)
     lab.ask(SetMemory(lab.vm.id, replace(lab.vm.memory.settings, weight=8000)))
+    lab.ask(SetMemory(lab.vm.id, replace(lab.vm.memory.settings, minimum_bytes=GIB), ("memory.minimum",)))
     assert is_limit_assumed(lab.world.cluster, lab.vm, lab.vm.memory.settings)
     lab.ask(SetMemory(lab.vm.id, replace(lab.vm.memory.settings, dynamic=True, maximum_bytes=9 * GIB)))
     assert not is_limit_assumed(lab.world.cluster, lab.vm, lab.vm.memory.settings)
@@ -220,6 +234,22 @@ def test_mean_of_a_table_can_warn_but_not_pass():
     assert find_shortage(cluster, vm, MemorySettings(2 * GIB)).peak.is_lower_bound
     rows = check_conditions(cluster, SetMemory(vm.id, MemorySettings(6 * GIB)), ())
     assert [row.state.name for row in rows if row.condition.key == "Y13"] == ["UNKNOWN"]
+
+
+def test_demand_of_a_table_is_told_from_an_entered_one_of_any_shape():
+    listed = ListedInventory("list", (ListedVm("MEAN", 2, 8 * GIB, memory_load=MeasuredLoad(0.5, 0.5)),))
+    lab = MemoryLab(build_sized_lab(listed, SizingPlan(new_nodes=NewNodes(count=2))).record)
+    cluster = lab.world.cluster
+    usual = lab.vm.load
+    assert usual.memory == LoadCurve(level=0.5), "as in the labs of earlier versions"
+    for curve in (LoadCurve(level=0.4), LoadCurve(level=0.4, noise=0.02), LoadCurve(CurveKind.BURSTY, 0.2, 0.1, 300)):
+        lab.ask(SetLoad(lab.vm.id, replace(usual, memory=curve)))
+        assert find_peak_demand(cluster, lab.vm).basis is DemandBasis.PATTERN
+    lab.ask(SetLoad(lab.vm.id, usual))
+    lab.ask(ResizeVm(lab.vm.id, 7 * GIB))
+    assert find_peak_demand(cluster, lab.vm).is_lower_bound
+    new = new_machine(cluster, NewVm(name="NEW", guid="", node=lab.vm.owner, size_bytes=0))
+    assert find_peak_demand(cluster, new).basis is DemandBasis.PATTERN
 
 
 def test_table_gives_a_peak_but_no_times():

@@ -12,19 +12,14 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input, Source
-from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
+from hvgui.cluster.records.vm_settings import CurveKind, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.knowledge.facts import copied_origin, source_of
 from hvgui.cluster.rules.vms.dynamic_memory import is_starving
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
+from hvgui.cluster.values.ids import VmId
 
-ASSUMED_DEMAND_NOISE = 0.02
-"""The noise of the steady demand that the VMs of a table get."""
-TABLE_PEAK_SECONDS = 300.0
-"""How long the bursts last that stand for a peak in a table. An estimate.
-
-A steady demand has no use for a period, so there this one marks the only figure that a table gives.
-"""
+_KINDS_IN_TABLES = (CurveKind.CONSTANT, CurveKind.BURSTY, CurveKind.RECORDED)
 
 
 class DemandBasis(enum.Enum):
@@ -72,7 +67,7 @@ def find_peak_demand(cluster: Cluster, vm: VirtualMachine, now_seconds: float = 
     size_bytes = max(top_bytes, read_bytes)
     if curve.kind is CurveKind.RECORDED:
         return PeakDemand(size_bytes, DemandBasis.HOURLY_MEANS, curve, startup_bytes, is_reading=read_bytes > top_bytes)
-    is_mean = curve.kind is CurveKind.CONSTANT and _is_from_table(curve)
+    is_mean = curve.kind is CurveKind.CONSTANT and _has_listed_demand(cluster, vm)
     return PeakDemand(
         size_bytes, DemandBasis.MOMENTS, LoadCurve(), startup_bytes, is_reading=True, is_lower_bound=is_mean
     )
@@ -82,19 +77,43 @@ def source_of_demand(cluster: Cluster, vm: VirtualMachine) -> Source:
     """Return where a guest's demand is from. That of a clone is known no better than that of its original."""
     if copied := copied_origin(cluster, Input.MEMORY_DEMAND, vm):
         return copied.source
-    if is_imported(cluster) and not cluster.sources.is_recorded:
-        # A table leaves no sources, so its loads are recognized by their shape.
-        curve = vm.load.memory
-        if curve.kind is CurveKind.CONSTANT and curve.noise == ASSUMED_DEMAND_NOISE:
-            return Source.ESTIMATED
-        if _is_from_table(curve):
-            return Source.READ
+    if _has_listed_demand(cluster, vm):
+        # A table has no figure for noise, so a steady demand with noise is one that hvgui has filled in.
+        is_filled_in = vm.load.memory.kind is CurveKind.CONSTANT and vm.load.memory.noise > 0.0
+        return Source.ESTIMATED if is_filled_in else Source.READ
     return source_of(cluster, Input.MEMORY_DEMAND, vm)
 
 
-def _is_from_table(curve: LoadCurve) -> bool:
-    has_shape = curve.kind in (CurveKind.CONSTANT, CurveKind.BURSTY) and not curve.noise
-    return has_shape and curve.period_seconds == TABLE_PEAK_SECONDS
+def replace_load(cluster: Cluster, vm: VirtualMachine, load: Load) -> VirtualMachine:
+    """Return a VM with a load that was entered. It remembers the demand of its table, which may be restored."""
+    if _lacks_sources(cluster) and vm.reported.listed_demand_bytes is None and load.memory != vm.load.memory:
+        vm = replace(vm, reported=replace(vm.reported, listed_demand_bytes=_top_bytes(vm)))
+    return replace(vm, load=load)
+
+
+def note_made_in_lab(cluster: Cluster, vm: VirtualMachine) -> VirtualMachine:
+    """Return a new VM whose demand isn't taken for that of the lab's table."""
+    if not _lacks_sources(cluster):
+        return vm
+    return replace(vm, reported=replace(vm.reported, listed_demand_bytes=0))
+
+
+def _lacks_sources(cluster: Cluster) -> bool:
+    """Unlike an inventory, a table leaves no record of where each value is from."""
+    return is_imported(cluster) and not cluster.sources.is_recorded
+
+
+def _has_listed_demand(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """A demand is that of the table unless it's known to have been replaced, which also holds in older labs."""
+    if not _lacks_sources(cluster) or vm.load.memory.kind not in _KINDS_IN_TABLES:
+        return False
+    listed_bytes = vm.reported.listed_demand_bytes
+    # Another startup memory changes the share, and with it the rounding.
+    return listed_bytes is None or abs(listed_bytes - _top_bytes(vm)) <= 1
+
+
+def _top_bytes(vm: VirtualMachine) -> int:
+    return round(vm.load.memory.highest * vm.memory.settings.startup_bytes)
 
 
 def may_demand_more(vm: VirtualMachine, limit_bytes: int) -> bool:
@@ -108,6 +127,19 @@ def note_read_demand(vm: VirtualMachine, demand_bytes: float) -> VirtualMachine:
     if round(demand_bytes) <= (vm.reported.peak_demand_bytes or 0):
         return vm
     return replace(vm, reported=replace(vm.reported, peak_demand_bytes=round(demand_bytes)))
+
+
+def forget_past_demand(cluster: Cluster, vm_id: VmId, now_seconds: float) -> Cluster:
+    """Return a copy of the cluster in which a VM's finished ramp is a constant. Without one, nothing is copied."""
+    vm = cluster.vms.get(vm_id)
+    if vm is None:
+        return cluster
+    remaining = _remaining_curve(vm.load.memory, now_seconds)
+    if remaining is vm.load.memory:
+        return cluster
+    present = cluster.fork()
+    present.put(replace_load(cluster, vm, replace(vm.load, memory=remaining)))
+    return present
 
 
 def _remaining_curve(curve: LoadCurve, now_seconds: float) -> LoadCurve:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.rules.knowledge.corrected_records import resized, with_vm_size
+from hvgui.cluster.rules.vms.peak_demand import replace_load
 from hvgui.cluster.values.units import format_bytes
 from hvgui.engine.procedures.vms import automatic_checkpoints
 from hvgui.engine.state import record_updates, surplus_release
@@ -74,7 +75,7 @@ def _set_load(world: World, request: SetLoad) -> None:
     # The balloon waits after a fall, even if the guest was still settling. Before a lab's first second, nothing falls.
     if is_new_demand and memory.settling[vm.id] and memory.last_demand[vm.id]:
         memory.settling[vm.id] = False
-    vm = replace(vm, load=request.load.in_place_of(vm.load))
+    vm = replace_load(world.cluster, vm, request.load.in_place_of(vm.load))
     record_updates.keep_vm(world, vm)
     world.log_event("load-changed", f"The load of {vm.name} was changed", vm=vm.id, node=vm.owner)
 

@@ -15,9 +15,7 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark, as_sentence
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.knowledge.assumed_figures import (
-    rests_on_stand_in,
-)
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import doubt_on_free_memory, gap_clause
 from hvgui.cluster.rules.vms.dynamic_memory import (
@@ -33,18 +31,11 @@ from hvgui.cluster.rules.vms.peak_demand import DemandBasis, PeakDemand, source_
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
 from hvgui.gui.features.vms.memory.balloon_inflation import rivals_of
-from hvgui.gui.features.vms.memory.final_memory import (
-    NOTICEABLE_SHARE,
-    find_lasting_target,
-)
+from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, find_lasting_target
 from hvgui.gui.features.vms.memory.outlook import MemoryPath
 from hvgui.gui.model.labels.vms import shows_unmonitored, vm_state
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.memory_shortage import (
-    DEMAND_ABOVE_LIMIT,
-    MemoryShortage,
-    name_peak,
-)
+from hvgui.requests.checks.memory_shortage import DEMAND_ABOVE_LIMIT, MemoryShortage, name_peak
 from hvgui.requests.checks.storage_checks import memory_file_room
 
 NODE_IS_FULL = "node-is-full"

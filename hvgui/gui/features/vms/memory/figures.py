@@ -21,18 +21,12 @@ from hvgui.cluster.rules.vms.dynamic_memory import SHORTAGE_RATING, is_dynamic, 
 from hvgui.cluster.rules.vms.peak_demand import DemandBasis
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.units import MIB, format_bytes, format_compared_bytes
-from hvgui.gui.features.vms.memory.final_memory import (
-    NOTICEABLE_SHARE,
-    find_lasting_demand,
-)
+from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, find_lasting_demand
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, DEMAND, MemoryOutlook, MemoryPath
 from hvgui.gui.model.labels.states import MEMORY_STATES
 from hvgui.gui.model.labels.vms import shows_unmonitored
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.memory_shortage import (
-    MemoryShortage,
-    name_peak,
-)
+from hvgui.requests.checks.memory_shortage import MemoryShortage, name_peak
 
 _MAX_NAMED_VMS = 3
 _IN_THE_END = ("{vm} will gain {size}.", "{vm} will lose {size}.")

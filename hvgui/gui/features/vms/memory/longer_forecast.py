@@ -12,12 +12,7 @@ import numpy as np
 from hvgui.cluster.records.vms import MemorySurplus, VirtualMachine
 from hvgui.cluster.rules.vms.dynamic_memory import takes_part
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.features.vms.memory.final_memory import (
-    NOTICEABLE_SHARE,
-    BalloonWait,
-    continue_to_target,
-    is_steady_from,
-)
+from hvgui.gui.features.vms.memory.final_memory import NOTICEABLE_SHARE, BalloonWait, continue_to_target, is_steady_from
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.measurements.ring_buffers import Line
 

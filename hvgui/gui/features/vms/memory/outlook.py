@@ -15,25 +15,19 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.knowledge.corrected_records import resized
-from hvgui.cluster.rules.vms.peak_demand import PeakDemand, find_peak_demand
+from hvgui.cluster.rules.vms.peak_demand import PeakDemand, find_peak_demand, replace_load
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.memory.demand_patterns import steady_demand
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
-from hvgui.gui.features.vms.memory.final_memory import (
-    can_reach,
-    find_lasting_target,
-)
+from hvgui.gui.features.vms.memory.final_memory import can_reach, find_lasting_target
 from hvgui.gui.measurements.ring_buffers import EMPTY_LINE, Line
 from hvgui.gui.model.job_forecast import JobForecast
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import Metric, Preview, PreviewQuestion
 from hvgui.requests.checks.memory_checks import takes_more_memory
-from hvgui.requests.checks.memory_shortage import (
-    MemoryShortage,
-    find_shortage,
-)
+from hvgui.requests.checks.memory_shortage import MemoryShortage, find_shortage
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 if TYPE_CHECKING:
@@ -148,7 +142,7 @@ class MemoryOutlook:
     def _with_trial(self, vm: VirtualMachine) -> VirtualMachine:
         for request in self.trial:
             if request.vm == vm.id:
-                return replace(vm, load=request.load)
+                return replace_load(self.cluster, vm, request.load)
         return vm
 
     # The present

@@ -26,9 +26,7 @@ from hvgui.gui.features.vms.memory.balloon_inflation import (
     rivals_of,
 )
 from hvgui.gui.features.vms.memory.demand_patterns import PRESETS, PRESETS_BY_ID, steady_demand, usual_loads
-from hvgui.gui.features.vms.memory.final_memory import (
-    find_lasting_target,
-)
+from hvgui.gui.features.vms.memory.final_memory import find_lasting_target
 from hvgui.gui.features.vms.memory.outlook import BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.features.vms.memory.wait_note import is_any_job_running, skip_wait
 from hvgui.gui.model.scheduling.plain_timer import timer
