@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.results.brief import Countdown, Figure
@@ -24,6 +26,10 @@ from hvgui.gui.style.translate import tr
 _SHORTEST_SECONDS = 0.5
 
 
+class TooShortTime(Figure, frozen=True, gc=False):
+    """The figure of a time that is too short to be written as a number."""
+
+
 def whole_time(seconds: float, time_range: TimeRange | None = None) -> Figure:
     """Return how long something takes or took: a range where a real cluster's speed is a guess."""
     if time_range is not None and time_range.is_too_wide:
@@ -31,8 +37,15 @@ def whole_time(seconds: float, time_range: TimeRange | None = None) -> Figure:
     if time_range is not None:
         return Figure(time_range.text, tr("in all"))
     if seconds < _SHORTEST_SECONDS:
-        return Figure(tr("< 1 s"), tr("in all"))
+        return TooShortTime(tr("< 1 s"), tr("in all"))
     return Figure(format_time_left(seconds), tr("in all"))
+
+
+def mark_as_minimum(time: Figure) -> Figure:
+    """Return the figure of a time that leaves out some of the work. Without a number, such a minimum says nothing."""
+    if isinstance(time, TooShortTime):
+        return Figure(tr("Not known"), time.label, Rating.UNKNOWN)
+    return replace(time, value=marked(f"≥ {time.value}"))
 
 
 def time_left(seconds: float) -> Figure:

@@ -33,6 +33,7 @@ from hvgui.gui.jobs.views import (
     Span,
     free_space_metric,
     job_seconds,
+    left_to_write_views,
     range_views,
     space_views,
     writes_anything,
@@ -81,8 +82,10 @@ def writing_views(
     """Return the storage's traffic and the wait, unless the job writes nothing. `names`: see `traffic_curves`."""
     views = range_views(job)
     place = next(iter(places), None)
-    if not writes_anything(job, size_bytes) or not is_load_known(job, place):
+    if not writes_anything(job, size_bytes):
         return views
+    if not is_load_known(job, place):
+        return [*views, *left_to_write_views(job)]
     storages = find_shared_storage(job, *places)
     wait = _wait_view(job, storages)
     traffic = GraphView(

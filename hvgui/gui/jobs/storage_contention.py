@@ -109,15 +109,22 @@ def slowed_text(job: Job[Any], *places: StoragePlace | None) -> str:
     if is_planned:
         high_seconds = job.steady.hold("longest wait", high_seconds)
         low_seconds = min(high_seconds, job.steady.hold("shortest wait", low_seconds))
-    sentence = counted(
-        bits.bit_count(),
-        "{vm} waits an estimated {wait} per I/O, not {usual}.",
-        "{count} VMs wait an estimated {wait} per I/O, not {usual}.",
-        vm=vm_name(job.cluster, VmId(bits.bit_length() - 1)),
-        wait=format_wait_range(low_seconds, high_seconds),
-        usual=format_wait(worst.usual_seconds),
-    )
+    name = vm_name(job.cluster, VmId(bits.bit_length() - 1))
+    sentence = describe_longer_wait(bits.bit_count(), name, (low_seconds, high_seconds), worst.usual_seconds)
     return marked(sentence, is_latency_assumed(job.cluster))
+
+
+def describe_longer_wait(count: int, name: str, range_seconds: tuple[float, float], usual_seconds: float) -> str:
+    """Return the sentence on the slowed VMs. It has no figures if rounding would make them equal."""
+    low_seconds, high_seconds = range_seconds
+    usual = format_wait(usual_seconds)
+    if high_seconds <= usual_seconds or format_wait(high_seconds) == usual:
+        return counted(
+            count, "{vm} waits slightly longer per I/O.", "{count} VMs wait slightly longer per I/O.", vm=name
+        )
+    one = "{vm} waits an estimated {wait} per I/O, not {usual}."
+    several = "{count} VMs wait an estimated {wait} per I/O, not {usual}."
+    return counted(count, one, several, vm=name, wait=format_wait_range(low_seconds, high_seconds), usual=usual)
 
 
 def format_wait(seconds: float) -> str:

@@ -192,6 +192,24 @@ def range_views(job: Job[Any]) -> list[GraphView]:
     return [view]
 
 
+def left_to_write_views(job: Job[Any]) -> list[GraphView]:
+    """Return how the line of `range_views` goes on in a lab, which has had to assume one speed."""
+    if job.phase is JobPhase.DRAFTING or not job.backend.is_simulated:
+        return []
+    title = tr("Left to write")
+
+    def curves() -> list[Curve]:
+        so_far = job.readings.bytes_left.line(job.times.now_seconds)
+        curve = Curve(title, ColorRole.MAIN, so_far, filled=True)
+        if job.phase.is_active:
+            curve = replace(curve, forecast=job.forecast.line(BytesLeft()))
+        return [curve]
+
+    if not job.readings.bytes_left.has_readings and not job.phase.is_active:
+        return []
+    return [GraphView("range", title, Quantity.BYTES, curves, span=partial(work_span, job), is_assumed=True)]
+
+
 def _with_band(curve: Curve, now_seconds: float, time_range: TimeRange) -> Curve:
     """Only the writing is faster or slower. What follows it, such as a VM's start, takes the same time."""
     if time_range.unread_bytes:

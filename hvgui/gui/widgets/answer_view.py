@@ -23,7 +23,7 @@ MAX_LINES = 9
 
 _DETAILS = "Details"
 _LINK_GAP = 24
-_MAX_LINES_IN_FORM = 24
+_MAX_LINES_IN_FORM = 18
 _MIN_REMARKS_LINES = 3
 """So much stays for the remarks where the picture lacks room too."""
 
@@ -66,6 +66,7 @@ class DetailLinks(QWidget):
         self.links: list[QPushButton] = []
         self.sections: dict[str, list[Detail]] = {}
         """What each link shows, by its text."""
+        self.max_lines = MAX_LINES
         self._open = ""
         self._links = hbox(spacing=_LINK_GAP)
         self.row = hbox(self._links, spring(0), spacing=_LINK_GAP)
@@ -120,7 +121,7 @@ class DetailLinks(QWidget):
         shown = self.sections.get(self._open, [])
         self.lines.setText("".join(map(_format_section, shown)))
         if shown and self._area is None:
-            self._area = FittedArea(self.lines, self)
+            self._area = FittedArea(self.lines, self, self.max_lines)
             self._area.setAccessibleName(tr(_DETAILS))
             self._area.setFocusPolicy(Qt.FocusPolicy.TabFocus)  # The arrow keys scroll to the later sections.
             self._column.insertWidget(1, self._area)
@@ -206,6 +207,7 @@ class AnswerView(QWidget):
     def move_remarks_to(self, column: QBoxLayout) -> None:
         """Put the remarks and the links into the column of a short form, so that the picture gets their height."""
         self._remarks_area.max_lines = _MAX_LINES_IN_FORM
+        self.details.max_lines = _MAX_LINES_IN_FORM
         column.addWidget(self._remarks_area)
         column.addWidget(self.details)
 

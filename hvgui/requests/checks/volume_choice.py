@@ -234,6 +234,13 @@ def _with_destinations(
                 yield place._replace(drive=other.drive), other
 
 
+def keep_real_step_options(cluster: Cluster, options: list[VolumeOption]) -> list[VolumeOption]:
+    """Leave out the dedicated LUNs, to which no real step writes. Without any volume, they stay for a rehearsal."""
+    if not cluster.volumes:
+        return options
+    return [option for option in options if option.place.lun is None]
+
+
 def better_option(options: Sequence[VolumeOption], place: StoragePlace) -> VolumeOption | None:
     """Return the best volume among sorted options, if it is known to have a better rating than a place."""
     current = next((option for option in options if option.place == place), None)
@@ -254,12 +261,14 @@ def _rank(option: VolumeOption) -> tuple[int, ...]:
     keeps_together = bool(option.home_of) and rating is Rating.GOOD
     # A LUN or a local disk limits where the VM can run, which is worse than little space.
     binds_vm = option.place.volume is None and not option.home_of
+    # A node's default folder comes before its other drives, unless its space wasn't read.
+    is_second_choice = bool(option.folder) or (option.place.is_local and rating is Rating.UNKNOWN)
     return (
         bool(option.obstacle),
         bool(option.fat_name),
         binds_vm,
         binds_vm and option.place.is_local,
-        bool(option.folder),
+        is_second_choice,
         rating.rank,
         not keeps_together,
         option.is_redirected,

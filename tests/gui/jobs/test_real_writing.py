@@ -61,3 +61,5 @@ def test_wait_is_the_mean_of_the_neighbors_that_were_measured():
     wait.add_poll(20, {9: 1.0}, {0, 1, 2})
     assert wait.line()[1] == pytest.approx([0.002, 0.014, np.nan], nan_ok=True)
     assert "wasn't measured" in describe_wait(cluster, wait)
+    wait.add_poll(25, {0: 0.0032}, {0})
+    assert "1.6 times" in describe_wait(cluster, wait)

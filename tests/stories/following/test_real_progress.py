@@ -3,10 +3,16 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
 
-from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DiskKind, LunUse
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.values.units import GIB
+from hvgui.exchange.export.plan import plan_export
+from hvgui.exchange.export.writing import export_vm
+from hvgui.gui.features.storage.disks.add_disk.choices import ranked_places
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.running import running_jobs
 from hvgui.gui.model.objects import vm_ref
@@ -76,3 +82,38 @@ def test_copy_offers_what_can_be_sent_and_only_its_export_has_a_percentage(admin
         labels_by_step[[step.state for step in dialog.steps.steps].index(StepState.CURRENT)] = labels
     assert labels_by_step == {0: ["exported", "left to export"], 1: ["elapsed"], 2: ["elapsed"]}
     assert dialog.job.phase is JobPhase.DONE
+
+
+def test_forms_offer_no_lun_no_drive_of_another_node_and_one_vm_of_an_export(qtbot, follow, tmp_path):
+    record = small_record()
+    *others, test = record.vms
+    disk = replace(test.disks[0], volume=None, local_node=test.owner, path="D:\\VMs\\TEST.vhdx")
+    test = replace(test, disks=(disk,), highly_available=False)
+    spare = replace(record.luns[-1], id=len(record.luns), name="SPARE", use=LunUse.AVAILABLE, owner=test.owner)
+    record = replace(record, vms=(*others, test), luns=(*record.luns, spare))
+    admin = Administrator(qtbot, follow, record, None, is_practice=True)
+    admin.allow()
+    vm = admin.followed.bridge.cluster.vms[admin.followed.vm("TEST")]
+    dialog = admin.open_dialog(vm_ref(vm.id), "vm.add-disk")
+    assert any(option.place.lun is not None for option in ranked_places(dialog.job.cluster, vm, GIB))
+    assert all(option.place.lun is None for option in dialog.form.volumes.options)
+    dialog.reject()
+
+    dialog = admin.open_dialog(vm_ref(vm.id), "file.import-vm")
+    form = dialog.form
+    form.node.value = admin.followed.node("HV01")
+    form.place.value = next(option.place for option in form.volumes.options if option.place.is_local)
+    form.plan_now()
+    assert (form.plan.copies[0].vm.owner, form.node.control.isEnabled()) == (vm.owner, False)
+    qtbot.waitUntil(dialog.buttons.real_step.isEnabled)
+
+    exports = tmp_path / "exports"
+    exports.mkdir()
+    for original in others[3:5]:
+        export_vm(plan_export(Cluster(record), original.id, configuration_only=True), exports)
+    form.source.open(exports)
+    qtbot.waitUntil(lambda: form.source.scan is not None)
+    first, second = form.source.scan.machines
+    assert form.source.sources == (first,)
+    form.source.contents.topLevelItem(1).setCheckState(0, Qt.CheckState.Checked)
+    assert form.source.sources == (second,)

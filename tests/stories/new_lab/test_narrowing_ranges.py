@@ -79,6 +79,11 @@ def test_import_shows_a_band_that_an_earlier_copy_narrows(qtbot, real):
     assert wide.low_seconds < narrow.low_seconds < narrow.high_seconds < wide.high_seconds
     copying = narrow.without(cluster_of(real).profile.timings.boot_seconds)
     qtbot.waitUntil(lambda: copying.text in dialog.answer.text)
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: dialog.job.readings.bytes_left.has_readings)
+    dialog.redraw()
+    assert dialog.graphs.graph.view.name == "range"
+    assert chart.curves[0].measured[1][-1] > 0
 
 
 @pytest.mark.thorough

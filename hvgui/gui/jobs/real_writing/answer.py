@@ -73,5 +73,10 @@ def describe_wait(cluster: Cluster, wait: NeighborWait) -> str:
         *templates,
         vm=vm_name(cluster, min(wait.newest)),
         time=Quantity.LATENCY.text_of(mean_seconds),
-        factor=f"{factor or 0:,.0f}",
+        factor=_format_factor(factor or 0.0),
     )
+
+
+def _format_factor(factor: float) -> str:
+    """Without a decimal, 1.5 would read as twice as long."""
+    return f"{factor:.2g}" if factor < 3 else f"{factor:,.0f}"

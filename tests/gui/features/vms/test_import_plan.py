@@ -25,6 +25,7 @@ from hvgui.requests.core.problems import is_unknown
 from tests.harness.clusters.space_labs import cluster_with, guest_of
 from tests.harness.engine.engine_world import Lab
 from tests.harness.engine.storage_labs import VOLUME1, VOLUME2, busy_guest, storage_record
+from tests.harness.inventories.places_with_space import inventory_with, lab_from, place_of_app
 from tests.harness.inventories.withheld_facts import cluster_of, sound_inventory, with_failed_query
 
 VM = VmId(0)
@@ -56,6 +57,13 @@ def test_luns_of_shared_volumes_are_not_offered_as_places() -> None:
     names = [option.name for option in place_options(Cluster(_record()), GIB, GIB, local=None)]
     assert sorted(names[:2]) == ["Volume1", "Volume2"]
     assert sorted(names[2:]) == ["OWN", "SPARE", "SPARE2"]
+
+
+@pytest.mark.parametrize(("free_bytes", "drives"), [(None, ["c:\\", "e:\\"]), (500 * GIB, ["e:\\", "c:\\"])])
+def test_default_drive_only_comes_first_if_its_space_was_read(free_bytes, drives, tmp_path) -> None:
+    lab = lab_from(inventory_with("drive", free_bytes), tmp_path)
+    options = place_options(lab.world.cluster, GIB, GIB, local=place_of_app(lab))
+    assert [option.drive for option in options if option.place.is_local] == drives
 
 
 def _plan(cluster: Cluster, draft: CopyChoices, guids: Guids | None = None) -> CopyPlan:

@@ -24,7 +24,6 @@ from hvgui.cluster.results.brief import (
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.rules.knowledge.assumed_figures import has_assumed_file, rests_on_stand_in
 from hvgui.cluster.rules.knowledge.unread_sizes import has_unbounded_files
-from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.vms.import_vm.graphs import space_change
@@ -33,7 +32,7 @@ from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.times import forecast_times, result_times, running_times
 from hvgui.gui.jobs.answers import with_reasons
-from hvgui.gui.jobs.figures import copy_figures, space_figures, speed_figures
+from hvgui.gui.jobs.figures import copy_figures, mark_as_minimum, space_figures, speed_figures
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.real_writing.answer import describe_writing
 from hvgui.gui.jobs.sent_answer import describe_sent
@@ -114,15 +113,8 @@ def _as_minimums(job: ImportJob, times: Sequence[Figure]) -> tuple[Figure, ...]:
     place = job.place
     if place is None or job.draft.plan.choices.in_place or not space_change(job, place).is_minimum:
         return tuple(times)
-    copy_time = [_as_minimum(time) for time in times[:1]]
+    copy_time = [mark_as_minimum(time) for time in times[:1]]
     return (*copy_time, *times[1:])
-
-
-def _as_minimum(time: Figure) -> Figure:
-    """A minimum that is too short to be written as a number says nothing."""
-    if not time.value[:1].isdecimal():
-        return Figure(tr("Not known"), time.label, Rating.UNKNOWN)
-    return replace(time, value=marked(f"≥ {time.value}"))
 
 
 def _with_sizes(job: ImportJob, times: Sequence[Figure]) -> tuple[Figure, ...]:

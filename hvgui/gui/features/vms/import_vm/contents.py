@@ -115,6 +115,16 @@ def checked_vms(tree: QTreeWidget, scan: ScanResult) -> Iterator[FoundVm]:
             yield export
 
 
+def check_only(tree: QTreeWidget, wanted: QTreeWidgetItem | None = None) -> None:
+    """Leave one VM checked, without a signal: the wanted one, or else the first."""
+    rows = filter(None, map(tree.topLevelItem, range(tree.topLevelItemCount())))
+    checked = [row for row in rows if row.checkState(_NAME) is Qt.CheckState.Checked]
+    checked.sort(key=lambda row: row is not wanted)
+    with QSignalBlocker(tree):
+        for row in checked[1:]:
+            row.setCheckState(_NAME, Qt.CheckState.Unchecked)
+
+
 def list_contents(tree: QTreeWidget, scan: ScanResult) -> None:
     """Fill an empty tree, without a signal. All VMs that can be imported are checked."""
     with QSignalBlocker(tree):

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from PySide6.QtCore import QSignalBlocker, Qt, Signal
 from PySide6.QtGui import QKeyEvent, QWheelEvent
-from PySide6.QtWidgets import QComboBox, QListView, QWidget
+from PySide6.QtWidgets import QComboBox, QListView, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.tones import Ink
@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.imports.found_vms import ImportRefusedError, ScanResult
 from hvgui.gui.features.vms.import_export.recent_sources import recent_sources, remember_import
-from hvgui.gui.features.vms.import_vm.contents import ExportReader, checked_vms, list_contents, vm_summary
+from hvgui.gui.features.vms.import_vm.contents import ExportReader, check_only, checked_vms, list_contents, vm_summary
 from hvgui.gui.features.vms.import_vm.example_export import example_vm
 from hvgui.gui.features.vms.import_vm.plan import Source, file_problems, vm_of
 from hvgui.gui.model.bridge import Bridge
@@ -152,7 +152,7 @@ class SourceField(QWidget):
             line.setPlaceholderText(tr("A VM's name, a folder or a file"))
             line.textEdited.connect(self._wait_for_typing)
         self.box.activated.connect(self._on_entry_chosen)
-        self.contents.itemChanged.connect(self._announce)
+        self.contents.itemChanged.connect(self._on_vms_checked)
         self._reader.progressed.connect(self._show_progress)
         self._reader.succeeded.connect(self._on_scanned)
         self._reader.refused.connect(self._show_refusal)
@@ -258,8 +258,13 @@ class SourceField(QWidget):
         if not self.is_example:
             remember_import(Path(scan.path))
         list_contents(self.contents, scan)
-        self._announce()
+        self._on_vms_checked()
         self.scanned.emit()
+
+    def _on_vms_checked(self, row: QTreeWidgetItem | None = None) -> None:
+        if self._bridge.following is not None:
+            check_only(self.contents, row)
+        self._announce()
 
     def _show_refusal(self, refusal: ImportRefusedError) -> None:
         self.refusal = refusal
@@ -327,7 +332,10 @@ class SourceField(QWidget):
             return tr("Reading...")
         if self.scan is not None and len(self.scan.machines) > 1:
             size = format_bytes(sum(map(files_bytes, vms)))
-            return tr("{count} of {all} VMs selected, {size}", count=len(vms), all=len(self.scan.machines), size=size)
+            template = "{count} of {all} VMs selected, {size}"
+            if self._bridge.following is not None:
+                template = "{count} of {all} VMs selected, {size}. A real cluster imports one at a time."
+            return tr(template, count=len(vms), all=len(self.scan.machines), size=size)
         if not vms:
             return ""
         if self.original is None:
