@@ -25,7 +25,7 @@ from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.sans import SetPathSpeed, SetSanNetwork
 from hvgui.requests.storage.shared_volumes import TurnOnRedirectedAccess
-from tests.harness.engine.storage_labs import SAN, VOLUME1, busy_guest, storage_record
+from tests.harness.engine.storage_labs import SAN, VOLUME1, VOLUME2, busy_guest, storage_record
 
 DEVICES = ("san", "path", "iscsi", "redirected")
 _NODE = 1
@@ -101,6 +101,28 @@ def test_redirected_job_waits_in_the_san_like_a_direct_one_of_its_speed():
     assert load.slowed_vm_bits >> _STRANGER
     expected_seconds = disk_latency_seconds(direct, _STRANGER)
     assert disk_latency_seconds(redirected, _STRANGER) == pytest.approx(expected_seconds, rel=0.02)
+
+
+def test_redirected_access_only_delays_its_own_volume_away_from_the_coordinator():
+    guests = (
+        busy_guest(0, _NODE, iops=10.0),
+        busy_guest(1, _NODE, iops=10.0, volume=VOLUME2),
+        busy_guest(2, 0, iops=10.0),
+    )
+    world = new_world(storage_record(*guests), seed=1)
+    run.advance_to(world, 2 * NANOSECONDS, Recorder())
+    direct = metrics_sample(world)
+    assert run.apply(world, TurnOnRedirectedAccess(VOLUME1), Recorder()).accepted
+    run.advance_to(world, 10 * NANOSECONDS, Recorder())
+    redirected = metrics_sample(world)
+    added_seconds = [disk_latency_seconds(redirected, vm.id) - disk_latency_seconds(direct, vm.id) for vm in guests]
+    assert added_seconds[0] > 0
+    assert added_seconds[1:] == pytest.approx([0, 0])
+
+
+def test_own_vm_of_a_job_is_not_among_the_slowed_ones():
+    load = read_storage_load(sample_with("san", 100e6, jobs=1).disks, SAN, {0, _NEIGHBOR}, is_running=True)
+    assert load.slowed_vm_bits == 1 << _STRANGER
 
 
 def test_operations_wait_either_in_a_busy_san_or_on_a_full_path():

@@ -170,6 +170,13 @@ def test_move_that_needs_a_surplus_ends_the_wait_and_warns(move: Request, gigaby
     assert len({vm.owner for vm in lab.world.cluster.vms.values()}) == 1
 
 
+@pytest.mark.parametrize(("sizes_gb", "warns"), [((1, 1), False), ((2, 2), True), ((1, 1, 1), True)])
+def test_drain_warns_if_its_vms_only_fit_together_without_the_surplus(sizes_gb: tuple[int, ...], warns: bool) -> None:
+    lab = after_a_fall(*(guest(number, 1, size_gb) for number, size_gb in enumerate(sizes_gb, start=1)))
+    codes = [problem.code for problem in DrainNode(SECOND).check(lab.world.cluster)]
+    assert (WAITING_SURPLUS in codes) is warns
+
+
 def test_move_is_refused_if_the_surplus_is_too_small() -> None:
     assert not after_a_fall(guest(1, 1, 7)).try_to(LiveMigrate(OTHER, FIRST)).accepted
 

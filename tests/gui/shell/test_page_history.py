@@ -23,6 +23,8 @@ def test_only_a_new_page_ends_the_way_forward() -> None:
     assert history.can_move(FORWARD)
     history.note_visit((C,))
     assert history.move(FORWARD) is None
+    assert history.move(BACK) == ((A,), "")
+    assert history.move(BACK) is None
 
 
 def test_back_skips_a_deleted_vm_and_its_successor_until_the_undo() -> None:

@@ -23,11 +23,12 @@ from hvgui.exchange.recording.live_readings import (
     NodeReading,
     VmReading,
 )
+from hvgui.exchange.recording.step_records import FactSubject, SentStep, StepFact, StepGoal
 from hvgui.exchange.recording.step_records import RealStepKind as Kind
-from hvgui.exchange.recording.step_records import SentStep, StepGoal
 from hvgui.real_cluster.steps.evidence import StepEvidence as Shown
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.kinds.importing import imported_settings
+from hvgui.real_cluster.steps.vm_facts import RESTARTED, SAME_START_MS
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from tests.harness.clusters.small_cluster import small_record, small_vm
 
@@ -173,3 +174,19 @@ def test_memory_is_compared_where_it_was_changed_and_as_exactly_as_it_was_sent(w
     goal = StepGoal(Kind.MEMORY, "Node1", ID, memory=(OLD, replace(OLD, **wanted)))
     evidence = shown(goal, configured={"memory": GuestMemory(replace(OLD, **read))})
     assert evidence is (Shown.REACHED if is_reached else Shown.NOT_REACHED)
+
+
+@pytest.mark.parametrize(
+    ("changes", "is_reached"),
+    [
+        ({}, True),
+        (MOVED, False),
+        ({"state": VmState.OFF}, False),
+        ({"started_ms": None}, False),
+        ({"started_ms": 1_000 + SAME_START_MS}, False),
+    ],
+)
+def test_a_reset_only_shows_in_a_new_uptime_on_the_same_node(changes, is_reached):
+    goal = StepGoal(Kind.RESET, "Node1", ID, facts=(StepFact(FactSubject.START_TIME, "", "1000", RESTARTED),))
+    evidence = shown(goal, vm={"started_ms": 600_000} | changes)
+    assert (evidence is Shown.REACHED) is is_reached

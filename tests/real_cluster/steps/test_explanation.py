@@ -6,8 +6,10 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.live_readings import LogReading
 from hvgui.exchange.recording.step_records import (
     FailureChecked,
@@ -27,6 +29,8 @@ from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+from tests.harness.engine.memory_labs import dynamic_guest, memory_record
 from tests.harness.real_cluster.carried_cluster import KINDS, CarriedCluster
 from tests.real_cluster.steps.test_gate import Held
 
@@ -72,6 +76,19 @@ def test_a_half_failed_checkpoint_silences_all_other_advice():
     step = failed_step("start", "(0xC0370029)", found=("memory", "checkpoint-failed"))
     assert "Mend checkpoint-failed" in step.result
     assert "Mend memory" not in step.result and step.explanation.row.cure not in step.result
+
+
+@pytest.mark.parametrize(
+    ("failed", "code", "keeps_remedy"),
+    [(SetMemory(0, MemorySettings(GIB)), "vm-not-off", False), (LiveMigrate(0, 1), "not-possible-owner", True)],
+)
+def test_only_remedies_that_are_safe_in_production_are_passed_on(failed, code, keeps_remedy):
+    cluster = Cluster(memory_record([replace(dynamic_guest(), possible_owners=(0,))]))
+    (lab_remedy,) = (problem.remedy for problem in failed.check(cluster) if problem.code == code)
+    _, problems = repeat_checks(failed, cluster, ())
+    (remedy,) = (problem.remedy for problem in problems if code in problem.codes)
+    assert lab_remedy
+    assert remedy == (lab_remedy if keeps_remedy else "")
 
 
 @pytest.fixture

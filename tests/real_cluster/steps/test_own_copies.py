@@ -1,16 +1,55 @@
 """The warning before hvgui's own copy joins a network."""
 
 import contextlib
+from concurrent.futures import Future
+from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.errors import RecordingError
+from hvgui.exchange.recording.events import Change, JobOutcome, SeenChange
+from hvgui.exchange.recording.step_records import RealStepKind, SentStep, StepGoal
+from hvgui.real_cluster.steps.own_copies import warn_of_own_copies
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 from hvgui.requests.vms.settings import RenameVm
+from tests.harness.clusters.small_cluster import small_record, small_vm
 from tests.harness.real_cluster.carried_cluster import CarriedCluster
 from tests.harness.real_cluster.row_cases import vm_with
+
+STARTED = JobOutcome(1, TaskKind.START, "copy", "", "Node1", "", 0, TaskState.SUCCEEDED)
+
+
+@pytest.mark.parametrize(
+    ("event", "warns"),
+    [
+        (SeenChange(1, Change.VM_STARTED, "copy"), False),
+        (SeenChange(1, Change.VM_STARTED, "original"), True),
+        (STARTED, False),
+        (replace(STARTED, vm="original"), True),
+        (replace(STARTED, state=TaskState.FAILED), True),
+        (replace(STARTED, kind=TaskKind.SNAPSHOT), True),
+    ],
+)
+def test_only_a_successful_start_of_the_copy_itself_ends_the_warning(event, warns):
+    copy = replace(small_vm(state=VmState.OFF), guid="COPY", adapters=(NetworkAdapter("First", "", 0),))
+    goal = StepGoal(RealStepKind.COPY, "Node1", name=copy.name, original="original")
+    copying = ExecutedStep(SentStep(0, "id", "", "", goal, ""))
+    start = SimpleNamespace(rehearsed_vm=copy, changes=(), goal=StepGoal(RealStepKind.START, "Node1", "copy"))
+    events = Future()
+    events.set_result([event])
+    past = SimpleNamespace(ask=lambda _: events)
+
+    warnings = warn_of_own_copies(SimpleNamespace(every_step=[start]), Cluster(small_record((copy,))), [copying], past)
+
+    assert any(warnings) is warns
 
 
 @pytest.mark.thorough

@@ -172,6 +172,14 @@ def test_only_trouble_that_is_surely_elsewhere_is_passed_over(aspect, subject, i
     assert _is_statement_elsewhere(statement, RECORD.vms[FIRST]) is not is_kept
 
 
+@pytest.mark.parametrize(("volume", "is_elsewhere"), [(0, False), (1, False), (2, True)])
+def test_trouble_on_any_of_its_volumes_concerns_a_vm(volume, is_elsewhere):
+    vm = RECORD.vms[FIRST]
+    disks = tuple(replace(vm.disks[0], volume=own_volume) for own_volume in (0, 1))
+    statement = Statement(Aspect.SPACE, Rating.WARNING, "", "", volume=volume)
+    assert _is_statement_elsewhere(statement, replace(vm, disks=disks)) is is_elsewhere
+
+
 # Failures
 
 

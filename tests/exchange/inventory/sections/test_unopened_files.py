@@ -82,6 +82,27 @@ def test_other_failure_is_a_gap_and_only_a_denial_asks_for_rights(problem, statu
     assert ("administrator" in gap_remedy(cluster, gap)) is is_denied
 
 
+@pytest.mark.parametrize(
+    ("state", "is_shared", "is_finding"), [("Off", False, True), ("Off", True, False), ("Running", False, False)]
+)
+def test_file_in_use_is_only_a_finding_if_no_vm_should_have_it_open(state, is_shared, is_finding, tmp_path) -> None:
+    entry = vm(1, State=state, HardDrives=[{"Path": BASE, "SupportPersistentReservations": is_shared}])
+    problem = {"where": f"N1: {BASE}", "message": "Belegt (0x80070020)."}
+    (read,) = imported(inventory(entry, problems=[problem]), tmp_path).record.vms
+    assert (damaged_chain(read) is not None) is is_finding
+
+
+@pytest.mark.parametrize("missing", [BASE, CHILD], ids=["base", "child"])
+def test_worst_of_several_unopened_files_leads_the_finding(missing, tmp_path) -> None:
+    problems = [
+        {"where": f"N1: {path}", "errorId": "InvalidParameter", "exists": path != missing} for path in (BASE, CHILD)
+    ]
+    (read,) = imported(inventory(on_checkpoint(), problems=problems), tmp_path).record.vms
+    finding = damaged_chain(read)
+    assert finding.severity == "critical"
+    assert min(BASE, CHILD, key=finding.consequence.index) == missing
+
+
 @pytest.mark.parametrize(("folder", "warns"), [("ClusterStorage.000", True), ("Templates", False)])
 def test_parent_in_renamed_storage_reaches_merges(folder, warns, tmp_path) -> None:
     entry = on_checkpoint(BASE.replace("ClusterStorage", folder), State="Off")
