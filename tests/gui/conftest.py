@@ -11,12 +11,14 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.model import cluster_view, health
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.scheduling import slices
 from hvgui.gui.model.scheduling.pacing import Pacing
 from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.gui.style.theme import Theme
 from tests.harness.window.mock_session import MockSession
 
@@ -51,6 +53,7 @@ def mock_session(office: ClusterRecord) -> MockSession:
 def office_bridge(qapp: object, mock_session: MockSession) -> Iterator[Bridge]:
     """Ticks only when the test calls `tick`."""
     bridge = Bridge(mock_session)  # type: ignore[arg-type]  # same interface, see above
+    open_jobs_of(bridge).kinds = JOB_KINDS
     yield bridge
     bridge.stop()
 

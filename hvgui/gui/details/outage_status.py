@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import as_sentence
 from hvgui.cluster.results.incident import VmRecovery
@@ -196,7 +195,7 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
 def _led_by_failure_job(view: ClusterView, outage: Outage, ref: Ref, status: Status) -> Status:
     """Give a simulated failure the headline and the color of its job, unless the outage is worse than the job knows."""
     line_jobs = line_jobs_of(view.bridge)
-    failures = (job for job in line_jobs.kept() if TaskKind.FAILOVER in job.task_kinds)
+    failures = (job for job in line_jobs.kept() if job.is_simulated_failure)
     failed_ns = outage.causes[-1].time_ns
     job = next((job for job in failures if job.times.since_ns <= failed_ns <= (job.times.ended_ns or failed_ns)), None)
     if job is None or ref.kind is Kind.VM:

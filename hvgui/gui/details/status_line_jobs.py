@@ -12,8 +12,7 @@ from shiboken6 import isValid
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.commands.lazy_dialogs import import_named
-from hvgui.gui.details.job_kinds import MEMORY_JOB, adopt_work
+from hvgui.gui.features.vms.commands import load_memory_job
 from hvgui.gui.jobs.open_jobs import Owner, open_jobs_of
 
 if TYPE_CHECKING:
@@ -63,13 +62,11 @@ class StatusLineJobs(QObject):
                 return job
         # In the past, a job stays as it was adopted.
         key = (work.id, work if self._bridge.is_in_past else None)
-        return self._adopt(key, partial(adopt_work, self._bridge, work))
+        return self._adopt(key, partial(self._open_jobs.adopt, work))
 
     def job_of_memory_change(self, vm: VmId, time_ns: int) -> Job[Any] | None:
         """Return the job of a change of memory that needed no restart, and therefore has no task."""
-        return self._adopt(
-            (vm, time_ns), partial(import_named(MEMORY_JOB).of_applied_change, self._bridge, vm, time_ns)
-        )
+        return self._adopt((vm, time_ns), partial(load_memory_job().of_applied_change, self._bridge, vm, time_ns))
 
     def _adopt(self, key: object, make_job: Callable[[], Job[Any] | None]) -> Job[Any] | None:
         job = self._open_jobs.adopt_for_line(key, make_job)

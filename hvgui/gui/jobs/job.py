@@ -22,7 +22,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import DATA_LOSS
@@ -35,7 +35,7 @@ from hvgui.gui.jobs.backend import Backend, OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.lab_backend import LabBackend
 from hvgui.gui.jobs.next_step import NextStep
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.jobs.part import JobPart, JobParts, part_of_request, part_of_work
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.readings import JobReadings
@@ -63,6 +63,7 @@ class Job(QObject, Generic[D]):
 
     A new kind of job must set `empty_draft` and the three texts of its buttons, and write `question`. All else has a
     default: the sections below say when to override what. A small job begins with `RequestJob` instead.
+    Either is declared to the window by a `JobKind`.
     """
 
     empty_draft: D
@@ -74,10 +75,11 @@ class Job(QObject, Generic[D]):
     cancel_all_text: ClassVar[str] = "Cancel &all"
     """Takes the place of `cancel_text` if the draft has several requests."""
 
-    task_kinds: ClassVar[tuple[TaskKind, ...]] = ()
-    """The tasks that such a job can be made from."""
-    operation_requests: ClassVar[tuple[str, ...]] = ()
-    """The operations that such a job can be made from, by the name of their request, such as `drain-node`."""
+    creates_vms: ClassVar[bool] = False
+    is_simulated_failure: ClassVar[bool] = False
+    """If so, its harm is intended, and the status line shows it with its outage."""
+    shows_present_memory: ClassVar[bool] = False
+    """If so, a later change of its VM's memory doesn't take its place as the VM's last job."""
 
     lab_backend_class: ClassVar[type[Backend]] = LabBackend
     """Another one is for a job that doesn't hand its requests to the lab at once, such as an export."""
@@ -450,6 +452,12 @@ class Job(QObject, Generic[D]):
         return is_shown and not self.why_frozen() and not self.has_lost_its_vms
 
     @final
+    def can_be_made_from(self, work: Task | Operation) -> bool:
+        """Return whether the job's `JobKind` declares such a task or operation."""
+        kind = job_kinds_of(self.bridge).of_work(work)
+        return kind is not None and kind.is_kind_of(self)
+
+    @final
     def harm(self) -> Harm | None:
         """Return what the job's answer is rated by. None: the draft can't be sent, or its harm isn't known."""
         if self.phase is not JobPhase.DRAFTING:
@@ -514,7 +522,7 @@ class Job(QObject, Generic[D]):
         self.readings.note_progress(progress_by_task, self.running_tasks())
         self.readings.note_traffic(frame)
         # Samples can come before the receipts which tell the job's new VMs.
-        if any(kind.creates_vm for kind in self.task_kinds) and self.parts.count_in(JobPhase.SENT):
+        if self.creates_vms and self.parts.count_in(JobPhase.SENT):
             return
         if self.readings.unassigned_traffic:
             self.readings.assign_traffic(self.own_vms)
@@ -523,6 +531,6 @@ class Job(QObject, Generic[D]):
         """While the VM has a task of this kind, such as after a redo, the form could only say that it's busy."""
         if self.phase is not JobPhase.DRAFTING or len(self.vms) != 1 or self.bridge.is_in_past:
             return
-        task = self.bridge.task_log.latest(self.vms[0], self.task_kinds)
-        if task is not None and not task.state.has_ended:
+        task = self.bridge.task_log.latest(self.vms[0], job_kinds_of(self.bridge).by_task)
+        if task is not None and not task.state.has_ended and self.can_be_made_from(task):
             self.adopt(task)

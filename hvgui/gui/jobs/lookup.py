@@ -5,39 +5,19 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.events import Event
-from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
 
 if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
     from hvgui.gui.model.bridge import Bridge
 
-DRAIN_REQUESTS = ("drain-node", "stop-cluster-service", "shut-down-node")
-JOB_TASK_KINDS = frozenset(
-    {
-        TaskKind.LIVE_MIGRATION,
-        TaskKind.QUICK_MIGRATION,
-        TaskKind.MOVE,
-        TaskKind.FAILOVER,
-        TaskKind.ADD_DISKS,
-        TaskKind.EXPAND_DISK,
-        TaskKind.IMPORT,
-        TaskKind.CLONE,
-        TaskKind.MEMORY_RESTART,
-        TaskKind.STORAGE_MIGRATION,
-        TaskKind.SNAPSHOT,
-        TaskKind.APPLY_SNAPSHOT,
-        TaskKind.MERGE,
-        TaskKind.CREATE,
-    }
-)
-"""The tasks that a job can be made from."""
-
 
 def has_job(bridge: Bridge, task: Task) -> bool:
     """Return whether a task opens in a job's dialog. A start only does if it's a part of a job."""
-    return bridge.task_log.first_of_job(task).kind in JOB_TASK_KINDS or open_jobs_of(bridge).find_kept(task) is not None
+    first_task = bridge.task_log.first_of_job(task)
+    return first_task.kind in job_kinds_of(bridge).by_task or open_jobs_of(bridge).find_kept(task) is not None
 
 
 def latest_drain(bridge: Bridge, node: NodeId) -> Operation | None:
@@ -46,13 +26,16 @@ def latest_drain(bridge: Bridge, node: NodeId) -> Operation | None:
     if measured is not None:
         return measured.operation
     operations = bridge.cluster.operations
-    latest_first = reversed((*operations.ended, *operations.running))
-    return next((work for work in latest_first if work.node == node and work.request in DRAIN_REQUESTS), None)
+    kinds = job_kinds_of(bridge)
+    for operation in reversed((*operations.ended, *operations.running)):
+        if operation.node == node and kinds.is_drain(operation):
+            return operation
+    return None
 
 
 def latest_work_on(bridge: Bridge, vm: VmId) -> Job[Any] | Task | Event | None:
     """Return the VM's running job or else its last one, or the task or event from which that can be made."""
-    task = bridge.task_log.latest(vm, JOB_TASK_KINDS)
+    task = bridge.task_log.latest(vm, job_kinds_of(bridge).by_task)
     if task is not None and not task.state.has_ended:
         return task
     # A change of memory without a restart has no task.
@@ -84,6 +67,6 @@ def _memory_change_after(bridge: Bridge, vm: VmId, task: Task | None) -> Event |
 
 def _is_superseded(job: Job[Any], memory_change: Event) -> bool:
     """A job on memory shows the present settings, whoever has made them."""
-    if TaskKind.MEMORY_RESTART in job.task_kinds:
+    if job.shows_present_memory:
         return False
     return job.phase.is_over and job.times.since_ns < memory_change.time_ns

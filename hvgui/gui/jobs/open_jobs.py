@@ -9,8 +9,10 @@ from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, Qt
 
+from hvgui.cluster.records.tasks import Operation, Task
+from hvgui.gui.jobs.kind import JobKinds
+
 if TYPE_CHECKING:
-    from hvgui.cluster.records.tasks import Operation, Task
     from hvgui.gui.jobs.job import Job
     from hvgui.gui.model.bridge import Bridge
 
@@ -40,11 +42,18 @@ def open_jobs_of(bridge: Bridge) -> OpenJobs:
     return bridge.findChild(OpenJobs, options=Qt.FindChildOption.FindDirectChildrenOnly) or OpenJobs(bridge)
 
 
+def job_kinds_of(bridge: Bridge) -> JobKinds:
+    """Return the kinds of job that the window has declared for a lab."""
+    return open_jobs_of(bridge).kinds
+
+
 class OpenJobs(QObject):
     """The jobs of one bridge, the oldest first. A job adds itself, and is only deleted by `discard` or with its lab."""
 
     def __init__(self, bridge: Bridge) -> None:
         super().__init__(bridge)
+        self.kinds = JobKinds()
+        """Set by the shell when it shows the lab, because this folder can't import the features."""
         self._bridge = bridge
         self._entries: list[_OpenJob] = []
         self._adopted_in = bridge.cluster
@@ -52,6 +61,18 @@ class OpenJobs(QObject):
     def add(self, job: Job[Any]) -> None:
         """List a new job as that of a dialog."""
         self._entries.append(_OpenJob(job))
+
+    def adopt(self, work: Task | Operation) -> Job[Any] | None:
+        """Return a new job that follows work, whoever has started it. None: it's no job, or its object is gone."""
+        if isinstance(work, Task):
+            work = self._bridge.task_log.first_of_job(work)
+        kind = self.kinds.of_work(work)
+        if kind is None:
+            return None
+        job_class: type[Job[Any]] = kind.load_job()
+        if isinstance(work, Task):
+            return job_class.of_task(self._bridge, work)
+        return job_class.of_operation(self._bridge, work)
 
     def discard(self, job: Job[Any]) -> None:
         """Delete a job. From now on, nobody finds it."""

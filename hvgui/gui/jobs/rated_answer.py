@@ -6,7 +6,6 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.harm import NO_HARM, Harm
 from hvgui.cluster.results.harm_answer import rated, with_agreed_harm, with_matching_figures, with_redundancy_second
@@ -41,8 +40,7 @@ def rated_answer(job: Job[Any], brief: Brief) -> Brief:
 
 def _rated_after_sending(job: Job[Any], brief: Brief, harm: Harm) -> Brief:
     """Harm that the user has agreed to no longer colors a success, unless that harm was the purpose of the job."""
-    is_simulated_failure = TaskKind.FAILOVER in job.task_kinds
-    agreed = NO_HARM if is_simulated_failure else job.sent_harm.agreed()
+    agreed = NO_HARM if job.is_simulated_failure else job.sent_harm.agreed()
     agreed_vms = {entry.vm for entry in agreed.vms}
     other_harm = harm
     if agreed_vms or agreed.loses_data:

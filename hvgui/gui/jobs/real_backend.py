@@ -140,7 +140,7 @@ class RealBackend(Backend):
         """Find the part's task by its VM and its start, because IDs differ between the moments of a recording."""
         for measured in self._bridge.session.measured_work.jobs:
             task = measured.task
-            if task.kind not in self._job.task_kinds or task.vm != part.vm:
+            if task.vm != part.vm or not self._job.can_be_made_from(task):
                 continue
             if part.task is not None:
                 is_ours = abs(task.asked_ns - part.task.asked_ns) <= _CLOCK_TOLERANCE_NS

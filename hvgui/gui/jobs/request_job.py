@@ -25,13 +25,13 @@ from hvgui.gui.jobs.backend import OnRealCluster
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.figures import speed_figures, time_figures
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.names import job_name
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.sent_answer import describe_sent
 from hvgui.gui.jobs.views import GraphView
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.labels.running_jobs import job_name
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.plain_text import without_mnemonic

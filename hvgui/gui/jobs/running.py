@@ -9,12 +9,12 @@ from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.jobs.lookup import JOB_TASK_KINDS
-from hvgui.gui.jobs.open_jobs import open_jobs_of
+from hvgui.gui.jobs.names import job_name
+from hvgui.gui.jobs.open_jobs import job_kinds_of, open_jobs_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.drain_progress import DrainProgress
 from hvgui.gui.model.job_clock import job_clock_of
-from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, job_name, seconds_left, share_of_time
+from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS, seconds_left, share_of_time
 from hvgui.gui.model.migration import bar_share
 from hvgui.gui.style.translate import counted
 
@@ -106,9 +106,10 @@ def _own_tasks(view: ClusterView) -> Iterator[Task]:
         targets.update(cluster.maintenance.batch)
     sources = busy_nodes & {node.id for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
     is_whole_cluster_busy = any(operation.request in _OF_WHOLE_CLUSTER for operation in running)
+    tasks_of_jobs = job_kinds_of(view.bridge).by_task
     for task in cluster.tasks.values():
         is_part = task.kind.is_migration and (task.source in sources or task.target in targets)
-        is_part = is_part or (is_whole_cluster_busy and task.kind not in JOB_TASK_KINDS)
+        is_part = is_part or (is_whole_cluster_busy and task.kind not in tasks_of_jobs)
         if not is_part and not task.state.has_ended:
             yield task
 

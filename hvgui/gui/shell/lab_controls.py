@@ -14,13 +14,14 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import discard_assemblies
 from hvgui.gui.features.failures.random_failures import band_text
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.model.objects import Ref, existing_refs, vm_ref
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.terms import clock_text, use_terms_for
 from hvgui.gui.model.undo import UndoController
 from hvgui.gui.shell.banners import WindowBand
 from hvgui.gui.shell.history_input import HistoryInput
-from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.all_commands import BY_ID, JOB_KINDS
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
 from hvgui.gui.shell.refusals import StandingRefusals
 from hvgui.gui.shell.suggestion_bar import SuggestionBar
@@ -102,8 +103,8 @@ class LabControls(QObject):
         from hvgui.gui.shell.panes.lab_panes import LabPanes  # noqa: PLC0415
 
         self.drop_lab()
+        self._attach_bridge(bridge)
         context = self.context
-        context.bridge = bridge
         context.cluster_view = ClusterView(bridge, self._window)
         past = context.past = UndoController(bridge, self._window)
         self.registry.rename()
@@ -152,6 +153,11 @@ class LabControls(QObject):
 
     def _is_offered(self, command_id: str) -> bool:
         return not BY_ID[command_id].why_withheld(self.context.bridge)
+
+    def _attach_bridge(self, bridge: Bridge) -> None:
+        """Give the commands their lab, and the lab the kinds of job that the features declare."""
+        self.context.bridge = bridge
+        open_jobs_of(bridge).kinds = JOB_KINDS
 
     def drop_lab(self) -> None:
         """Stop showing the lab."""

@@ -46,6 +46,8 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.features.vms.import_vm.dialog",
     "hvgui.gui.features.balancing.balance.dialog",
     "hvgui.gui.features.nodes.maintenance.dialog",
+    "hvgui.gui.features.nodes.drain.dialog",
+    "hvgui.gui.features.migration.processor_compatibility.dialog",
     "hvgui.gui.settings.window",
     "hvgui.gui.settings.vm_pages.memory_page",
     "hvgui.gui.settings.vm_pages.boot_pages",

@@ -18,6 +18,8 @@ from hvgui.cluster.values.names import as_file_name
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, finish_assemblies, import_named, open_in_steps
+from hvgui.gui.features.migration.commands import open_migrate
+from hvgui.gui.features.vms.import_export.commands import open_import
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.menus.all_commands import BY_ID
@@ -388,10 +390,7 @@ class WindowServices(QObject):
 
     def ask_migration(self, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         """Open the migration dialog."""
-        context = self._window.context
-        if context.bridge is not None and vms:
-            build = import_named("features.migration.migrate.dialog:migrate_dialog")
-            open_in_steps(context, build(vms, kind, target, context), OpenMode.BESIDE, vms)
+        open_migrate(self._window.context, vms, kind, target)
 
     def compare_migrations(self, vm: VmId, target: NodeId | None, recorded: Task | None) -> None:
         """Show live and quick migration side by side."""
@@ -419,9 +418,7 @@ class WindowServices(QObject):
         if reason:
             self._window.show_message(reason, Rating.WARNING)
         else:
-            from hvgui.gui.features.vms.import_vm.dialog import import_dialog  # noqa: PLC0415  it's slow to load
-
-            open_in_steps(context, import_dialog(context, path, target, context.one_vm), OpenMode.BESIDE, ())
+            open_import(context, path, target)
 
     def show_tab(self, ref: Ref, tab: str) -> None:
         """Select an object in the tree and open one of its tabs."""

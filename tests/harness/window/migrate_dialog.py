@@ -9,9 +9,11 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import built
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog, migrate_dialog
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.shell.compare_window import show_migrations
+from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.lab.running.session import Session
 
 
@@ -33,6 +35,7 @@ class BareWindow:
 def bare_context(parent: QWidget, bridge: Bridge) -> CommandContext:
     context = CommandContext(BareWindow(parent, bridge), parent)
     context.bridge = bridge
+    open_jobs_of(bridge).kinds = JOB_KINDS
     return context
 
 

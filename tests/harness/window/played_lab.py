@@ -8,7 +8,10 @@ from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
+from hvgui.gui.jobs.kind import JobKind, JobKinds
+from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.lab.messages.frames import Frame, Pace, Receipt, Timeline
 from hvgui.requests.migration.live_migration import LiveMigrate
 from tests.harness.window.scripted_session import ScriptedSession, live_task, play
@@ -19,7 +22,6 @@ MIGRATE = LiveMigrate(TASK.vm, TASK.target)
 
 class PlainJob(Job[Draft]):
     empty_draft = Draft()
-    task_kinds = (TaskKind.LIVE_MIGRATION,)
     send_text = "Migrate"
     cancel_text = "Cancel migration"
     again_text = "New migration"
@@ -28,10 +30,14 @@ class PlainJob(Job[Draft]):
         return None
 
 
+_PLAIN_KIND = JobKind(lambda: PlainJob, None, tasks=(TaskKind.LIVE_MIGRATION,))
+
+
 class PlayedLab:
     def __init__(self):
         self.session = ScriptedSession()
         self.bridge = Bridge(self.session)
+        open_jobs_of(self.bridge).kinds = JobKinds(*JOB_KINDS.entries, _PLAIN_KIND)
 
     @property
     def requests(self):

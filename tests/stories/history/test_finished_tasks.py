@@ -12,9 +12,9 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QTreeWidget
 from pytestqt.qtbot import QtBot
 
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
-from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.graphs.migration_drawing import series_of
 from hvgui.gui.measurements.migration_series import MigrationSeries
 from hvgui.gui.model.bridge import Bridge
@@ -75,7 +75,7 @@ class Story:
 
     def series(self, vm: VmId) -> MigrationSeries | None:
         """The graph of the last migration of a VM."""
-        task = self.bridge.task_log.latest(vm, MigrateJob.task_kinds)
+        task = self.bridge.task_log.latest(vm, [kind for kind in TaskKind if kind.is_migration])
         return None if task is None else series_of(self.bridge, task)
 
 

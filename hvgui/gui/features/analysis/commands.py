@@ -25,7 +25,7 @@ RUNBOOK_COMMANDS = (
 
 
 def _report(context: CommandContext) -> Path | None:
-    from hvgui.lab.validation.running import last_report  # noqa: PLC0415  not before the first paint
+    from hvgui.lab.validation.running import last_report
 
     if context.bridge is not None:
         return last_report(context.bridge.session.path)
@@ -41,7 +41,7 @@ def _no_report(context: CommandContext) -> str:
 
 
 def _view_report(context: CommandContext) -> None:
-    from hvgui.gui.model.labels.validation import view_report  # noqa: PLC0415  not before it is wanted
+    from hvgui.gui.model.labels.validation import view_report
 
     path = _report(context)
     wrong = view_report(path) if path is not None else ""

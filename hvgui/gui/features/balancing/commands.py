@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import calls
+from hvgui.gui.commands.lazy_dialogs import Steps, calls
 from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Kind, Ref
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.balancing.balance.job import BalanceJob
 
 _AUTOMATIC = CommandPage(
     "automatic",
@@ -37,3 +43,19 @@ COMMANDS = (
         needs_cluster=True,
     ),
 )
+
+
+def _load_balance_job() -> type[BalanceJob]:
+    from hvgui.gui.features.balancing.balance import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.balancing.balance.job import BalanceJob
+
+    return BalanceJob
+
+
+def _build_balance_dialog(job: BalanceJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.balancing.balance.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (JobKind(_load_balance_job, _build_balance_dialog),)

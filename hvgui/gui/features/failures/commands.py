@@ -2,13 +2,20 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.features.failures.repairs import RESTORABLE, repairs_for
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.style.translate import tr
 from hvgui.requests.nodes.random_failures import StopChaos
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.failures.job import FailureJob
 
 MODE_PAGES = (
     CommandPage(
@@ -84,3 +91,19 @@ COMMANDS = (
         needs_cluster=True,
     ),
 )
+
+
+def _load_failure_job() -> type[FailureJob]:
+    from hvgui.gui.features.failures import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.failures.job import FailureJob
+
+    return FailureJob
+
+
+def _build_failure_dialog(job: FailureJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.failures.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (JobKind(_load_failure_job, _build_failure_dialog, tasks=(TaskKind.FAILOVER,)),)

@@ -59,7 +59,7 @@ class FailureJob(Job[FailureDraft]):
     """A simulated failure. Canceling it restores what has failed, which is also possible when the job is over."""
 
     empty_draft = FailureDraft()
-    task_kinds = (TaskKind.FAILOVER,)
+    is_simulated_failure = True
     send_text = "&Simulate failure"
     cancel_text = "Res&tore now"
     again_text = "&Another failure"

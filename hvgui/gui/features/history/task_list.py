@@ -20,13 +20,14 @@ from hvgui.cluster.rules.storage.pool_health import RepairProgress, rebalance_pr
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
+from hvgui.gui.jobs.names import job_name
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.clients import connections_lost_text
 from hvgui.gui.model.labels.figures import is_task_assumed
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.pool_states import repair_share, repair_span, repair_text
-from hvgui.gui.model.labels.running_jobs import job_name, seconds_left, time_left_text
+from hvgui.gui.model.labels.running_jobs import seconds_left, time_left_text
 from hvgui.gui.model.labels.states import PHASES, TASK_STATES
 from hvgui.gui.model.labels.vms import has_passes, node_name, pass_per_mille
 from hvgui.gui.model.migration import bar_share

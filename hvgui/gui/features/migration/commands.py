@@ -4,14 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command, CommandPage
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vm
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps, opens, the_vm
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
@@ -19,10 +22,22 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 
+if TYPE_CHECKING:
+    from hvgui.gui.features.migration.migrate.job import MigrateJob
+    from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
+
 _COMPATIBILITY = CommandPage("compatibility", "Restart for older processors")
 _OPEN_COMPATIBILITY = opens(
     "features.migration.processor_compatibility.dialog:compatibility_dialog", the_vm, place=OpenMode.BESIDE
 )
+
+
+def open_migrate(context: CommandContext, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
+    """Open the Migrate dialog. Without a `target`, it proposes the best node."""
+    from hvgui.gui.features.migration.migrate.dialog import migrate_dialog
+
+    if context.has_lab and vms:
+        open_in_steps(context, migrate_dialog(vms, kind, target, context), OpenMode.BESIDE, vms)
 
 
 def _ask(kind: TaskKind, context: CommandContext) -> None:
@@ -31,7 +46,7 @@ def _ask(kind: TaskKind, context: CommandContext) -> None:
     elif context.cluster.is_standalone:
         context.window.run_command("host.try-as-cluster", "migrate", context.refs)
     else:
-        context.window.ask_migration(context.vms(), kind, None)
+        open_migrate(context, context.vms(), kind, None)
 
 
 def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Cluster, ref: Ref) -> Iterator[str]:
@@ -53,7 +68,7 @@ def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Clust
         if blocking[0].code in VM_PROBLEM_CODES:
             break
     # Remedies take longer to find, so they are only searched for a VM that no node can host.
-    from hvgui.gui.features.migration.migrate.refused_plan import has_fix  # noqa: PLC0415  not before the first paint
+    from hvgui.gui.features.migration.migrate.refused_plan import has_fix
 
     for request, blocking in refused:
         yield "" if has_fix(cluster, request, blocking) else str(blocking[0])
@@ -103,4 +118,39 @@ COMMANDS = (
         explanation="Takes the VM offline and brings it online on another node.",
         needs_cluster=True,
     ),
+)
+
+
+def _load_migrate_job() -> type[MigrateJob]:
+    from hvgui.gui.features.migration.migrate import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.migration.migrate.job import MigrateJob
+
+    return MigrateJob
+
+
+def _build_migrate_dialog(job: MigrateJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.migration.migrate.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_compatibility_job() -> type[CompatibilityJob]:
+    from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
+
+    return CompatibilityJob
+
+
+def _build_compatibility_dialog(job: CompatibilityJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.migration.processor_compatibility.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (
+    JobKind(
+        _load_migrate_job,
+        _build_migrate_dialog,
+        tasks=(TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE),
+    ),
+    JobKind(_load_compatibility_job, _build_compatibility_dialog),
 )

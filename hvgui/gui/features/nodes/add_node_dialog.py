@@ -83,7 +83,6 @@ def _draw(job: AddNodeJob, form: AddNodeForm, cards: JobPicture, processors: Pro
 class AddNodeJob(RequestJob):
     """Creates the server if it's new, and lets it join unless it's off."""
 
-    operation_requests = ("add-node",)
     send_text = "&Add node"
     again_text = "&Add another"
     sent_forecast = SentForecast.RENEW

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import partial
+from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState
@@ -14,6 +15,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import DialogOpener, OpenMode, Steps, calls, import_named, open_in_steps, opens
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.scheduling.stepwise_import import importing_in_parts
 from hvgui.gui.style.translate import tr
@@ -27,6 +29,12 @@ from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterServ
 from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, drained_vms
 from hvgui.requests.nodes.servers import RemoveServer
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.nodes.add_node_dialog import AddNodeJob
+    from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob
+    from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
+    from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
 
 CLUSTER_COMMANDS = (
     Command(
@@ -314,5 +322,102 @@ MAINTENANCE_COMMANDS = (
         explanation="Resumes the current node. The remaining nodes aren't changed.",
         followed=False,
         needs_cluster=True,
+    ),
+)
+
+
+def _load_drain_job() -> type[DrainJob]:
+    from hvgui.gui.features.nodes.drain import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.nodes.drain.job import DrainJob
+
+    return DrainJob
+
+
+def _build_drain_dialog(job: DrainJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.nodes.drain.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_failback_job() -> type[FailbackJob]:
+    from hvgui.gui.features.nodes.drain import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.nodes.drain.job import FailbackJob
+
+    return FailbackJob
+
+
+def _load_maintenance_job() -> type[MaintenanceJob]:
+    from hvgui.gui.features.nodes.maintenance import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
+
+    return MaintenanceJob
+
+
+def _build_maintenance_dialog(job: MaintenanceJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.nodes.maintenance.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_add_node_job() -> type[AddNodeJob]:
+    from hvgui.gui.features.nodes.add_node_dialog import AddNodeJob
+
+    return AddNodeJob
+
+
+def _build_add_node_dialog(job: AddNodeJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.nodes.add_node_dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_shutdown_job() -> type[ShutdownJob]:
+    from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
+
+    return ShutdownJob
+
+
+def _build_shutdown_dialog(job: ShutdownJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.nodes.shutdown_dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (
+    JobKind(
+        _load_drain_job,
+        _build_drain_dialog,
+        operations=(
+            OperationKind("drain-node", "Drain", Pages.NODE),
+            OperationKind("stop-cluster-service", "Stop Cluster Service", Pages.NODE),
+            OperationKind("shut-down-node", "Shut down node", Pages.NODE),
+        ),
+        has_incident=True,
+        is_drain=True,
+    ),
+    JobKind(
+        _load_failback_job,
+        _build_drain_dialog,
+        operations=(OperationKind("resume-node", "Fail roles back", Pages.NODE),),
+        has_incident=True,
+    ),
+    JobKind(
+        _load_maintenance_job,
+        _build_maintenance_dialog,
+        operations=(
+            OperationKind("patch-nodes", "Rolling maintenance", Pages.NODES_OF_PLAN),
+            OperationKind("upgrade-nodes", "Rolling upgrade", Pages.NODES_OF_PLAN),
+        ),
+        has_incident=True,
+    ),
+    JobKind(
+        _load_add_node_job,
+        _build_add_node_dialog,
+        operations=(OperationKind("add-node", "Add Node", Pages.NODE),),
+    ),
+    JobKind(
+        _load_shutdown_job,
+        _build_shutdown_dialog,
+        operations=(OperationKind("shut-down-cluster", "Shut Down Cluster", Pages.ALL_NODES),),
     ),
 )

@@ -57,7 +57,6 @@ def dialog_of_job(job: ShutdownJob, context: CommandContext) -> Steps:
 class ShutdownJob(RequestJob):
     """Stops all VMs, and then all nodes."""
 
-    operation_requests = ("shut-down-cluster",)
     send_text = "Shut &down"
     again_text = "&Back to the form"
 

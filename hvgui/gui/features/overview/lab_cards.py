@@ -9,7 +9,6 @@ from PySide6.QtCore import QPointF, QRectF, Signal
 from PySide6.QtGui import QDragEnterEvent, QDragLeaveEvent, QDragMoveEvent, QDropEvent
 from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.harm import NO_HARM
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.cards.lab_picture import PictureMaker
@@ -142,7 +141,7 @@ class LabCards(CardsView):
     def _follow_last_failure(self) -> None:
         """Give the last failure's VMs the colors that they have in its dialog."""
         kept_jobs = open_jobs_of(self._view.bridge).kept()
-        failures = (job for job in reversed(kept_jobs) if TaskKind.FAILOVER in job.task_kinds)
+        failures = (job for job in reversed(kept_jobs) if job.is_simulated_failure)
         job = next((job for job in failures if job.phase is not JobPhase.DRAFTING), None)
         if job is None:
             self.lab.harm_tones.follow(NO_HARM)

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from functools import partial
+from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DetachedDisk
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.commands.command import LUN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens
 from hvgui.gui.commands.request_commands import first_refusal
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.model.objects import Kind, Ref, exists, record_of
 from hvgui.gui.style.translate import tr
@@ -25,6 +27,9 @@ from hvgui.requests.storage.shared_volumes import (
     RemoveSharedVolume,
     VolumeRequest,
 )
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.storage.extend_dialog import ExtendJob
 
 CLUSTER_OR_STORAGE = frozenset({Kind.CLUSTER, Kind.STORAGE})
 CONTAINER = frozenset({Kind.VOLUMES, Kind.CLUSTER, Kind.STORAGE})
@@ -184,3 +189,27 @@ COMMANDS = (
     Command("file.delete", "Delete this file", STORAGE_MENU, FILE, "trash", request=_file, asks=True),
 )
 """Storage commands in the order of their menu."""
+
+
+def _load_extend_job() -> type[ExtendJob]:
+    from hvgui.gui.features.storage.extend_dialog import ExtendJob
+
+    return ExtendJob
+
+
+def _build_extend_dialog(job: ExtendJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.storage.extend_dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (
+    JobKind(
+        _load_extend_job,
+        _build_extend_dialog,
+        operations=(
+            OperationKind("extend-volume", "Extend", Pages.VOLUME_OR_LUN),
+            OperationKind("extend-lun", "Extend", Pages.VOLUME_OR_LUN),
+        ),
+    ),
+)

@@ -74,7 +74,6 @@ def _unchanged(cluster: Cluster, ref: Ref) -> LunExtension:
 class ExtendJob(RequestJob):
     """Extends a volume or a LUN, which takes no time."""
 
-    operation_requests = ("extend-volume", "extend-lun")
     send_text = "E&xtend"
     again_text = "E&xtend again"
 

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from functools import partial
+from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, opens, the_vm, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, calls, open_in_steps, opens, the_vm
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import first_refusal, not_one_vm
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
@@ -28,6 +31,17 @@ from hvgui.requests.vms.lifecycle import (
 )
 from hvgui.requests.vms.settings import UpdateVmVersion
 
+if TYPE_CHECKING:
+    from hvgui.gui.features.vms.memory.job import MemoryJob
+
+
+def _open_memory(context: CommandContext) -> None:
+    from hvgui.gui.features.vms.memory.dialog import open_dynamic_memory
+
+    if vms := context.vms():
+        open_in_steps(context, open_dynamic_memory(vms, context), OpenMode.BESIDE)
+
+
 DYNAMIC_MEMORY_COMMANDS = (
     Command(
         "vm.memory",
@@ -35,7 +49,7 @@ DYNAMIC_MEMORY_COMMANDS = (
         VM_MENU,
         VM,
         "gauge",
-        run=opens("features.vms.memory.dialog:open_dynamic_memory", the_vms, place=OpenMode.BESIDE),
+        run=_open_memory,
         needs=lambda release: release.features.dynamic_memory,
         explanation=(
             "Sets minimum and maximum memory, and shows in real time how the balloon returns memory to the node."
@@ -173,7 +187,7 @@ RELEASE_COMMANDS = (
 
 
 def _why_no_connection(context: CommandContext) -> str:
-    from hvgui.gui.features.vms.vmconnect import why_no_connection  # noqa: PLC0415  a lab never needs it
+    from hvgui.gui.features.vms.vmconnect import why_no_connection
 
     return why_no_connection(context)
 
@@ -198,3 +212,20 @@ CONNECT_COMMANDS = (
         explanation="Opens the virtual machine's screen in Windows' Virtual Machine Connection.",
     ),
 )
+
+
+def load_memory_job() -> type[MemoryJob]:
+    """Return the class of the job on memory, which is also made from changes that have no task."""
+    from hvgui.gui.features.vms.memory import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.vms.memory.job import MemoryJob
+
+    return MemoryJob
+
+
+def _build_memory_dialog(job: MemoryJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.vms.memory.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (JobKind(load_memory_job, _build_memory_dialog, tasks=(TaskKind.MEMORY_RESTART,)),)

@@ -1,4 +1,4 @@
-"""What a job is called and how long it still takes. Every place in the window gets both from here."""
+"""How long a job still takes. Every place in the window gets that from here."""
 
 from __future__ import annotations
 
@@ -10,55 +10,14 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.figures import is_task_assumed
 from hvgui.gui.model.labels.jobs import format_time_left
-from hvgui.gui.model.labels.states import TASK_KINDS
 from hvgui.gui.model.labels.vms import rough_time_left
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
-    from hvgui.gui.model.bridge import Bridge
     from hvgui.gui.model.cluster_view import ClusterView
 
-OPERATION_NAMES = {
-    "drain-node": "Drain",
-    "stop-cluster-service": "Stop Cluster Service",
-    "resume-node": "Fail roles back",
-    "shut-down-node": "Shut down node",
-    "shut-down-cluster": "Shut Down Cluster",
-    "start-cluster": "Start Cluster",
-    "patch-nodes": "Rolling maintenance",
-    "upgrade-nodes": "Rolling upgrade",
-    "power-on-node": "Power on",
-    "start-cluster-service": "Start Cluster Service",
-    "add-node": "Add Node",
-    "force-quorum": "Force Cluster Start",
-    "turn-on-maintenance": "Turn on exclusive access",
-    "take-volume-offline": "Take offline",
-    "move-coordinator": "Move coordinator",
-    "move-lun": "Move LUN",
-    "repair-volume": "Repair",
-    "rebalance-pool": "Rebalance",
-    "delete-snapshot": "Delete snapshot",
-    "take-snapshot": "Take snapshot",
-    "apply-snapshot": "Apply snapshot",
-    "revert": "Revert",
-    "add-disks": "Add disk",
-    "expand-disk": "Expand disk",
-    "record-export": "Export",
-    "extend-volume": "Extend",
-    "extend-lun": "Extend",
-    "add-drives": "Add drives",
-    "replace-drive": "Replace drive",
-}
-"""Names by the request that started the operation."""
 PLAN_REQUESTS = ("patch-nodes", "upgrade-nodes")
 """The operations that take one node after the other."""
-
-
-def job_name(bridge: Bridge, task: Task | Operation) -> str:
-    """Return the name of the job that a task belongs to. An import keeps its name while its VM starts."""
-    if isinstance(task, Operation):
-        return tr(OPERATION_NAMES.get(task.request, task.request))
-    return tr(TASK_KINDS[bridge.task_log.first_of_job(task).kind])
 
 
 def seconds_left(view: ClusterView, task: Task | Operation) -> float | None:

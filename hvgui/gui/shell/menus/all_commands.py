@@ -1,4 +1,4 @@
-"""The list of all commands."""
+"""Collects the commands and the kinds of job of all features."""
 
 from __future__ import annotations
 
@@ -23,6 +23,7 @@ from hvgui.gui.features.vms import commands as vm_commands
 from hvgui.gui.features.vms import folder_commands
 from hvgui.gui.features.vms.checkpoints import commands as snapshot_commands
 from hvgui.gui.features.vms.import_export import commands as machine_commands
+from hvgui.gui.jobs.kind import JobKinds
 from hvgui.gui.settings import commands as settings_commands
 from hvgui.gui.shell.menus import paged_commands, time_commands, window_commands
 
@@ -77,3 +78,18 @@ COMMANDS: tuple[Command, ...] = (
 
 BY_ID: dict[str, Command] = {command.id: command for command in COMMANDS}
 """All commands by ID."""
+
+JOB_KINDS = JobKinds(
+    *migrate_commands.JOB_KINDS,
+    *vm_commands.JOB_KINDS,
+    *disk_commands.JOB_KINDS,
+    *machine_commands.JOB_KINDS,
+    *add_node_commands.JOB_KINDS,
+    *failure_commands.JOB_KINDS,
+    *tip_commands.JOB_KINDS,
+    *move_storage_commands.JOB_KINDS,
+    *snapshot_commands.JOB_KINDS,
+    *storage_commands.JOB_KINDS,
+    *pool_commands.JOB_KINDS,
+)
+"""All kinds of job. `JobKinds.of_job` imports them in turn, so the most frequent come first."""

@@ -23,10 +23,9 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.tones import Ink
 from hvgui.gui.commands.availability import missing_feature_reason
 from hvgui.gui.commands.command import ONLY_IN_A_LAB, Command, MenuEntry, chosen
-from hvgui.gui.jobs.lookup import JOB_TASK_KINDS
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.all_commands import BY_ID, JOB_KINDS
 from hvgui.gui.shell.menus.menu_layout import (
     LINE,
     MAX_ENTRIES,
@@ -289,7 +288,7 @@ def _has_running_job(context: CommandContext) -> bool:
     selected = set(context.refs)
     for task in context.cluster.tasks.values():
         is_selected = Ref(Kind.TASK, task.id) in selected or vm_ref(task.vm) in selected
-        if is_selected and (task.kind in JOB_TASK_KINDS or cancellation_of(task) is not None):
+        if is_selected and (task.kind in JOB_KINDS.by_task or cancellation_of(task) is not None):
             return True
     return False
 

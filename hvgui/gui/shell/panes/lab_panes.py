@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QEvent, QObject, QPoint, Qt, Signal
 from PySide6.QtWidgets import QWidget
@@ -34,6 +34,7 @@ from hvgui.gui.widgets.controls import discard
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.jobs.job import Job
     from hvgui.requests.health.report import HealthFix
 
 _MAX_ENDED = 100
@@ -328,8 +329,10 @@ class LabPanes(QObject):
         if row is not None:
             open_task_details(self.cluster_view, row, self.events.model.known.values(), self._context)
 
-    def _open_job(self, job: object) -> None:
-        import_named("shell.job_dialogs:open_job")(self._context, job)
+    def _open_job(self, job: Job[Any]) -> None:
+        from hvgui.gui.shell.job_dialogs import open_job  # noqa: PLC0415  not before it is wanted
+
+        open_job(self._context, job)
 
     def _on_status_action(self, action: StatusAction) -> None:
         if action.command == SHOW_JOB:

@@ -24,14 +24,15 @@ from hvgui.gui.details.current_status import task_status
 from hvgui.gui.features.history.event_log import EventPane
 from hvgui.gui.features.history.event_model import EventModel, _explained_with, is_about
 from hvgui.gui.features.history.task_list import TaskModel, TaskView, ref_of_operation
+from hvgui.gui.jobs.names import OTHER_OPERATIONS
 from hvgui.gui.jobs.running import running_jobs
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.job_clock import job_clock_of
-from hvgui.gui.model.labels.running_jobs import OPERATION_NAMES
 from hvgui.gui.model.labels.vms import vm_activity
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
+from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.lab.messages.frames import JobEnds
@@ -179,10 +180,9 @@ def test_an_operation_that_is_the_only_task_is_followed_to_its_end(
 
 
 def test_every_followed_request_has_a_caption() -> None:
-    assert set(OPERATION_NAMES) == {*ENDINGS, *AT_ONCE}
-    assert set(OPERATION_NAMES) - set(REQUEST_TYPES) == {"repair-volume", "rebalance-pool"}, (
-        "only these need no request"
-    )
+    named = [*JOB_KINDS.operations, *OTHER_OPERATIONS]
+    assert sorted(named) == sorted({*ENDINGS, *AT_ONCE})
+    assert set(named) - set(REQUEST_TYPES) == {"repair-volume", "rebalance-pool"}, "only these need no request"
 
 
 def test_task_is_canceled_from_its_row(

@@ -17,9 +17,10 @@ from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.migration.processor_compatibility.job import CompatibilityJob
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
 from hvgui.gui.features.nodes.shutdown_dialog import ShutdownJob
+from hvgui.gui.features.storage.pool.drives_job import DrivesJob
 from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.shell.job_dialogs import DIALOGS
+from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.lab.forecasts.balancing import request_for_move
 from hvgui.requests.core.problems import BLIND_SPOT, Severity
 from hvgui.requests.storage.extend_volume import ExtendVolume
@@ -109,8 +110,9 @@ def test_no_answer_is_better_than_what_happens(qtbot, furnished, make_lab, jobs_
         dialog.close()
     assert not faults
     if condition == "sound":
-        of_pool = {kind for kind in DIALOGS if "replace-drive" in kind.operation_requests}
-        assert tried == (of_pool if make_lab is pool_lab else DIALOGS.keys() - of_pool), "a new job needs a row here"
+        declared = {kind.load_job() for kind in JOB_KINDS.entries}
+        of_pool = {DrivesJob}
+        assert tried == (of_pool if make_lab is pool_lab else declared - of_pool), "a new job needs a row here"
 
 
 def _lab_whose_checkpoint_fills_the_volume():

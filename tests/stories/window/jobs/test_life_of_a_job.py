@@ -23,10 +23,9 @@ from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.graph import JobGraph
-from hvgui.gui.jobs.lookup import JOB_TASK_KINDS
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, drive_ref, node_ref, vm_ref
-from hvgui.gui.shell.job_dialogs import DIALOGS
+from hvgui.gui.shell.menus.all_commands import JOB_KINDS
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.message_banner import STEADY_LINES
 from hvgui.gui.widgets.question import QuestionDialog
@@ -497,7 +496,7 @@ def test_story_has_every_kind_of_job(qtbot, furnished):
             case.prepare(user)
         kinds.add(type(user.opens_form()))
         user.dialog.close()
-    assert kinds == set(DIALOGS)
+    assert kinds == {kind.load_job() for kind in JOB_KINDS.entries}
 
 
 JOBS_WITH_TWO_FIGURES = ("migrate", "add disk", "import", "memory", "expand disk", "move storage", "new vm", "extend")
@@ -737,7 +736,3 @@ def test_space_bar_opens_the_menu_of_a_vm(qtbot, furnished, record, name):
     user.dialog.graphs.graph.space.menu_wanted.emit(QPoint(100, 100), neighbor)
     assert user.app.window.context.refs == (neighbor,)
     visible_widget(user.app, QMenu).close()
-
-
-def test_bands_and_menus_offer_exactly_the_tasks_that_have_a_dialog():
-    assert {kind for job in DIALOGS for kind in job.task_kinds} == JOB_TASK_KINDS

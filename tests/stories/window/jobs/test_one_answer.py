@@ -13,13 +13,10 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder
-from hvgui.gui.commands.lazy_dialogs import import_named
-from hvgui.gui.details.job_kinds import JOB_KINDS
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.open_jobs import open_jobs_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
-from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.checks.revert_warnings import warn_of_earlier_state
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -184,11 +181,9 @@ def test_line_and_dialog_have_one_color_and_one_headline(qtbot, furnished, comma
         assert result.rating.is_trouble is running.rating.is_trouble, "these keep their color"
 
 
-def test_every_job_has_a_case_and_every_kind_with_work_can_be_adopted():
+def test_every_job_has_a_case():
     rows = (*jobs_of_san(Cluster(san_lab("sound", 0))), *jobs_of_pool(Cluster(pool_lab("sound", 0))))
     assert {command for command, _, _ in rows} == set(_COMMANDS)
-    with_work = {kind for kind in DIALOGS if kind.task_kinds or kind.operation_requests}
-    assert set(map(import_named, JOB_KINDS)) == with_work
 
 
 @pytest.mark.thorough

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -100,7 +100,6 @@ class DrainJob(Job[DrainDraft]):
     """Moves all VMs off some nodes."""
 
     empty_draft = DrainDraft(is_checking=True)
-    operation_requests: ClassVar[tuple[str, ...]] = (Goal.PAUSE.value, Goal.STOP_SERVICE.value, Goal.SHUT_DOWN.value)
     send_text = "&Drain"
     cancel_text = "S&top draining"
     again_text = "Drain an&other"
@@ -398,7 +397,6 @@ class FailbackJob(DrainJob):
     """Resumes nodes, and moves the VMs back that were drained from them."""
 
     empty_draft = DrainDraft(goal=Goal.FAIL_BACK, is_checking=True)
-    operation_requests = (Goal.FAIL_BACK.value,)
     send_text = "&Resume and fail back"
     cancel_text = "S&top moving back"
     again_text = "Resume an&other"

@@ -2,18 +2,25 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.vms.vm_wording import no_disks_text, vm_state_words
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vm
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps, opens, the_vm
 from hvgui.gui.commands.request_commands import first_refusal
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem, held_by
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.storage.guest_disks import guest_problems
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
+    from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 
 DISK = frozenset({Kind.DISK})
 
@@ -71,6 +78,13 @@ def _why_not_remove(context: CommandContext) -> str:
     return next(iter(reasons), "")
 
 
+def _open_add_disk(context: CommandContext) -> None:
+    from hvgui.gui.features.storage.disks.add_disk.dialog import add_disk_dialog
+
+    if context.one_vm is not None:
+        open_in_steps(context, add_disk_dialog(context.one_vm, context), OpenMode.BESIDE)
+
+
 COMMANDS = (
     Command(
         "vm.add-disk",
@@ -79,7 +93,7 @@ COMMANDS = (
         VM,
         "circle-plus",
         "Ctrl+D",
-        run=opens("features.storage.disks.add_disk.dialog:add_disk_dialog", the_vm, place=OpenMode.BESIDE),
+        run=_open_add_disk,
         reason=_why_not_add,
         explanation="Adds new, existing or pass-through disks, even while the VM runs.",
     ),
@@ -118,3 +132,39 @@ DISK_COMMANDS = (
     ),
 )
 """Commands for individual disks."""
+
+
+def _load_add_disk_job() -> type[AddDiskJob]:
+    from hvgui.gui.features.storage.disks.add_disk import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
+
+    return AddDiskJob
+
+
+def _build_add_disk_dialog(job: AddDiskJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.storage.disks.add_disk.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_expand_disk_job() -> type[ExpandDiskJob]:
+    from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
+
+    return ExpandDiskJob
+
+
+def _build_expand_disk_dialog(job: ExpandDiskJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.storage.disks.expand_disk.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (
+    JobKind(_load_add_disk_job, _build_add_disk_dialog, tasks=(TaskKind.ADD_DISKS,)),
+    JobKind(
+        _load_expand_disk_job,
+        _build_expand_disk_dialog,
+        tasks=(TaskKind.EXPAND_DISK,),
+        operations=(OperationKind("expand-disk", "Expand disk", Pages.VM),),
+    ),
+)

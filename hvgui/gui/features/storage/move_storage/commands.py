@@ -2,20 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import VM, VM_MENU, Command
-from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vms
-from hvgui.gui.model.objects import Kind, Ref
-from hvgui.requests.core.problems import blockers
-from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens, the_vms
+from hvgui.gui.features.storage.move_storage.objections import objections_to_moving
+from hvgui.gui.jobs.kind import JobKind
+from hvgui.gui.model.objects import Kind
 
-
-def objections_to_moving(cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """Yield why a VM's files can't be moved. The new location is selected in the dialog."""
-    problems = blockers(MoveStorage(ref.vm).check(cluster))
-    yield next((str(problem) for problem in problems if problem.code != "no-home"), "")
+if TYPE_CHECKING:
+    from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 
 
 COMMANDS = (
@@ -31,3 +29,18 @@ COMMANDS = (
         explanation="Moves the files of the VM to another volume while it keeps running.",
     ),
 )
+
+
+def _load_move_storage_job() -> type[MoveStorageJob]:
+    from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
+
+    return MoveStorageJob
+
+
+def _build_move_storage_dialog(job: MoveStorageJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.storage.move_storage.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (JobKind(_load_move_storage_job, _build_move_storage_dialog, tasks=(TaskKind.STORAGE_MIGRATION,)),)

@@ -7,10 +7,10 @@ from hvgui.cluster.rules.storage.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import Steps
-from hvgui.gui.features.storage.move_storage.commands import objections_to_moving
 from hvgui.gui.features.storage.move_storage.form import MoveStorageForm
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
+from hvgui.gui.features.storage.move_storage.objections import objections_to_moving
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import vm_ref

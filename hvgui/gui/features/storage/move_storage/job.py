@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.sources import Input
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import memory_file_bytes
 from hvgui.cluster.results.brief import Brief, Figure, Remark
 from hvgui.cluster.results.rating import Rating
@@ -71,7 +70,6 @@ def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
 class MoveStorageJob(RequestJob):
     """One storage migration for each VM."""
 
-    task_kinds = (TaskKind.STORAGE_MIGRATION,)
     send_text = "&Move"
     cancel_text = "Ca&ncel moving"
     again_text = "&Move again"

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
+from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import NODE, NODE_MENU, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, opens
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens
 from hvgui.gui.commands.request_commands import always_refused, first_refusal
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
@@ -21,6 +23,9 @@ from hvgui.requests.storage.pool import (
     ReplaceDrive,
     StorageMaintenanceRequest,
 )
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.storage.pool.drives_job import DrivesJob
 
 DRIVE = frozenset({Kind.DRIVE})
 
@@ -96,5 +101,31 @@ COMMANDS = (
         not_applicable=why_no_pool,
         explanation="The pool uses the node's drives again, and copies what was written meanwhile.",
         needs_cluster=True,
+    ),
+)
+
+
+def _load_drives_job() -> type[DrivesJob]:
+    from hvgui.gui.features.storage.pool.drives_job import DrivesJob
+
+    return DrivesJob
+
+
+def _build_drives_dialog(job: DrivesJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.storage.pool.drives_dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (
+    JobKind(
+        _load_drives_job,
+        _build_drives_dialog,
+        operations=(
+            OperationKind("add-drives", "Add drives", Pages.POOL),
+            OperationKind("replace-drive", "Replace drive", Pages.POOL),
+            OperationKind("repair-volume", "Repair", Pages.NONE),
+            OperationKind("rebalance-pool", "Rebalance", Pages.NONE),
+        ),
     ),
 )

@@ -41,7 +41,6 @@ _COPYING = ("repair-volume", "rebalance-pool")
 class DrivesJob(RequestJob):
     """A job on the pool's drives. It also shows a repair or a rebalance that the pool has begun by itself."""
 
-    operation_requests = ("add-drives", "replace-drive", *_COPYING)
     send_text = "&Add drives"
     again_text = "&Back to the form"
     replaced: tuple[Ref, ...] = ()

@@ -3,14 +3,25 @@
 from __future__ import annotations
 
 from functools import partial
+from typing import TYPE_CHECKING
 
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, opens, the_vms
 from hvgui.gui.commands.request_commands import first_refusal, no_vm
+from hvgui.gui.jobs.kind import JobKind, OperationKind, Pages
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import is_refused
 from hvgui.requests.vms.snapshots import RevertVm, TakeSnapshot
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.vms.checkpoints.jobs import (
+        ApplyCheckpointJob,
+        CheckpointJob,
+        DeleteCheckpointJob,
+        TakeCheckpointJob,
+    )
 
 
 def _why_not(kind: type[TakeSnapshot | RevertVm], context: CommandContext) -> str:
@@ -21,7 +32,7 @@ def _why_not(kind: type[TakeSnapshot | RevertVm], context: CommandContext) -> st
 
 
 def _open_dialog(action_id: str, context: CommandContext) -> None:
-    from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
+    from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog
 
     open_snapshot_dialog(action_id, context.vms()[0], 0, context)
 
@@ -74,5 +85,54 @@ COMMANDS = (
         run=partial(_open_dialog, "merge"),
         reason=_why_not_delete,
         explanation="Deletes a snapshot and merges its files, or resumes a merge that was canceled.",
+    ),
+)
+
+
+def _build_checkpoint_dialog(job: CheckpointJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.vms.checkpoints.dialogs import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_take_job() -> type[TakeCheckpointJob]:
+    from hvgui.gui.features.vms.checkpoints.jobs import TakeCheckpointJob
+
+    return TakeCheckpointJob
+
+
+def _load_apply_job() -> type[ApplyCheckpointJob]:
+    from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob
+
+    return ApplyCheckpointJob
+
+
+def _load_delete_job() -> type[DeleteCheckpointJob]:
+    from hvgui.gui.features.vms.checkpoints.jobs import DeleteCheckpointJob
+
+    return DeleteCheckpointJob
+
+
+JOB_KINDS = (
+    JobKind(
+        _load_take_job,
+        _build_checkpoint_dialog,
+        tasks=(TaskKind.SNAPSHOT,),
+        operations=(OperationKind("take-snapshot", "Take snapshot", Pages.VM),),
+    ),
+    JobKind(
+        _load_apply_job,
+        _build_checkpoint_dialog,
+        tasks=(TaskKind.APPLY_SNAPSHOT,),
+        operations=(
+            OperationKind("apply-snapshot", "Apply snapshot", Pages.VM),
+            OperationKind("revert", "Revert", Pages.VM),
+        ),
+    ),
+    JobKind(
+        _load_delete_job,
+        _build_checkpoint_dialog,
+        tasks=(TaskKind.MERGE,),
+        operations=(OperationKind("delete-snapshot", "Delete snapshot", Pages.VM),),
     ),
 )

@@ -210,8 +210,6 @@ def _chain_of(vm: VirtualMachine, request: Request | None) -> list[ChainStep]:
 class TakeCheckpointJob(CheckpointJob):
     """Takes a checkpoint of each of its VMs."""
 
-    task_kinds = (TaskKind.SNAPSHOT,)
-    operation_requests = ("take-snapshot",)
     send_text = "&Take snapshot"
     again_text = "&Take another"
 
@@ -315,8 +313,6 @@ class TakeCheckpointJob(CheckpointJob):
 class ApplyCheckpointJob(CheckpointJob):
     """Returns a VM to a checkpoint."""
 
-    task_kinds = (TaskKind.APPLY_SNAPSHOT,)
-    operation_requests = ("apply-snapshot", "revert")
     send_text = "&Apply"
     again_text = "&Apply another"
     is_revert = False
@@ -392,8 +388,6 @@ class ApplyCheckpointJob(CheckpointJob):
 class DeleteCheckpointJob(CheckpointJob):
     """Deletes checkpoints, and merges their files. Each merge is a task of its own."""
 
-    task_kinds = (TaskKind.MERGE,)
-    operation_requests = ("delete-snapshot",)
     send_text = "&Delete"
     cancel_text = "Ca&ncel merging"
     again_text = "&Delete another"
@@ -424,7 +418,7 @@ class DeleteCheckpointJob(CheckpointJob):
         if phase is JobPhase.DRAFTING:
             self._merge = None
         elif not self.bridge.is_in_past and not self.phase.is_over:
-            merge = self.bridge.task_log.latest(self.vms[0], self.task_kinds)
+            merge = self.bridge.task_log.latest(self.vms[0], (TaskKind.MERGE,))
             if merge is not None and (merge.ended_ns is None or merge.ended_ns > self.times.since_ns):
                 self._merge = merge
         if self._merge is not None and phase is JobPhase.DONE:

@@ -4,16 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from operator import attrgetter
+from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.lazy_dialogs import OpenMode, calls, opens, the_vms
+from hvgui.gui.commands.lazy_dialogs import OpenMode, Steps, open_in_steps, opens, the_vms
+from hvgui.gui.jobs.kind import JobKind
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import busy_problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.import_and_clone import Generalise, export_problem
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.vms.import_export.export_job import ExportJob
+    from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmJob
+    from hvgui.gui.features.vms.import_vm.job import ImportJob
 
 
 def _generalise(cluster: Cluster, ref: Ref) -> Request:
@@ -46,13 +55,26 @@ def _why_not_export(cluster: Cluster, ref: Ref) -> Iterator[str]:
         yield str(export_problem(cluster, vm) or "")
 
 
+def open_import(context: CommandContext, path: str, target: NodeId | None) -> None:
+    """Open the Import dialog for a path, or else for the selected VM."""
+    from hvgui.gui.features.vms.import_vm.dialog import import_dialog
+
+    open_in_steps(context, import_dialog(context, path, target, context.one_vm), OpenMode.BESIDE, ())
+
+
+def _open_from_template(context: CommandContext) -> None:
+    from hvgui.gui.features.vms.import_vm.dialog import open_from_template
+
+    open_from_template(context)
+
+
 FILE_COMMANDS = (
     Command(
         "file.import-vm",
         "Import with new ID...",
         VM_MENU,
         icon="copy-plus",
-        run=lambda context: context.window.import_vm("", context.one_node),
+        run=lambda context: open_import(context, "", context.one_node),
         reason=_why_not_import,
         changes=True,
         explanation="Makes new VMs from a VM, an export, an OVF or OVA file, or another hypervisor's list.",
@@ -88,7 +110,7 @@ COMMANDS = (
         "New virtual machine from template...",
         VM_MENU,
         icon="template",
-        run=calls("features.vms.import_vm.dialog:open_from_template"),
+        run=_open_from_template,
         reason=_no_template,
         changes=True,
         explanation="Creates one or more virtual machines from a template.",
@@ -103,4 +125,48 @@ COMMANDS = (
         asks=True,
         explanation="Shuts down the guest, and gives it a new computer name and SID at its next start.",
     ),
+)
+
+
+def _load_import_vm_job() -> type[ImportJob]:
+    from hvgui.gui.features.vms.import_vm import answer  # noqa: F401  registers the job's words
+    from hvgui.gui.features.vms.import_vm.job import ImportJob
+
+    return ImportJob
+
+
+def _build_import_vm_dialog(job: ImportJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.vms.import_vm.dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_export_job() -> type[ExportJob]:
+    from hvgui.gui.features.vms.import_export.export_job import ExportJob
+
+    return ExportJob
+
+
+def _build_export_dialog(job: ExportJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.vms.import_export.export_dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+def _load_new_vm_job() -> type[NewVmJob]:
+    from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmJob
+
+    return NewVmJob
+
+
+def _build_new_vm_dialog(job: NewVmJob, context: CommandContext) -> Steps:
+    from hvgui.gui.features.vms.import_export.new_vm_dialog import dialog_of_job
+
+    return dialog_of_job(job, context)
+
+
+JOB_KINDS = (
+    JobKind(_load_import_vm_job, _build_import_vm_dialog, tasks=(TaskKind.IMPORT, TaskKind.CLONE)),
+    JobKind(_load_export_job, _build_export_dialog),
+    JobKind(_load_new_vm_job, _build_new_vm_dialog, tasks=(TaskKind.CREATE,)),
 )

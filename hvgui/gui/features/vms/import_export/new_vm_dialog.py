@@ -64,7 +64,7 @@ class NewVmDialog(RequestDialog):
 class NewVmJob(RequestJob):
     """Creates a VM, which only takes time with a fixed disk. The VM's start follows as a task of its own."""
 
-    task_kinds = (TaskKind.CREATE,)
+    creates_vms = True
     send_text = "&Create"
     again_text = "&Create another"
 

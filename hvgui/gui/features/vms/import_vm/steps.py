@@ -77,7 +77,7 @@ def _copying(job: ImportJob) -> ListedStep:
     title = tr("Copy the files")
     if size_bytes := sum(new.size_bytes for new in job.new_vms):
         title = tr("Copy {size}", size=format_bytes(size_bytes))
-    seconds = _forecast_seconds(job, job.task_kinds)
+    seconds = _forecast_seconds(job, job.copy_kinds)
     if phase.is_over:
         seconds = seconds_of(part.task for part in job.parts)
     state = step_state_of(phase)

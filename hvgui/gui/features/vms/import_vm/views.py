@@ -43,7 +43,7 @@ def shade_steps(job: ImportJob) -> tuple[ShadedBand, ...]:
     """Return a band for the copying and one for the start, as they went or as they are forecast."""
     if job.phase is not JobPhase.DRAFTING and not job.backend.is_simulated:
         return ()  # A real cluster's jobs have bands of their own.
-    copied_seconds = _find_end(job, job.task_kinds, job.parts.tasks, has_ended=not job.parts.have_active)
+    copied_seconds = _find_end(job, job.copy_kinds, job.parts.tasks, has_ended=not job.parts.have_active)
     if copied_seconds is None:
         return ()
     bands = [ShadedBand(job.times.start_seconds, copied_seconds, ColorRole.STEP, tr("Copy"))]

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Self
 from msgspec.structs import replace
 from PySide6.QtCore import Signal
 
-from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
@@ -29,7 +29,7 @@ class MemoryJob(Job[MemoryDraft]):
     """A change of memory settings. Memory keeps moving afterward, so the job goes on forecasting when it's over."""
 
     empty_draft = MemoryDraft()
-    task_kinds = (TaskKind.MEMORY_RESTART,)
+    shows_present_memory = True
     send_text = "&Apply"
     cancel_text = "Cancel &change"
     again_text = "Change a&gain"

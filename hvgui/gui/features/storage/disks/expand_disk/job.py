@@ -6,7 +6,6 @@ from collections.abc import Iterator
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
-from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Figure
 from hvgui.cluster.results.rating import Rating
@@ -40,8 +39,6 @@ from hvgui.requests.storage.expand_disk import ExpandDisk, last_volume
 class ExpandDiskJob(RequestJob):
     """Expands one disk of one VM."""
 
-    task_kinds = (TaskKind.EXPAND_DISK,)
-    operation_requests = ("expand-disk",)
     send_text = "E&xpand disk"
     cancel_text = "Ca&ncel expanding"
     again_text = "E&xpand another"

@@ -1,0 +1,109 @@
+"""The entry that declares a kind of job. Each stands beside its command, in the `JOB_KINDS` of a feature.
+
+Menus, Tasks and the status line read the entries long before any job is needed, so an entry imports its job and its
+dialog inside two small functions. The shell collects the entries, and hands them to each lab's `OpenJobs`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from enum import Enum, auto
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+import msgspec
+
+from hvgui.cluster.records.tasks import Operation, Task, TaskKind
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.commands.lazy_dialogs import Steps
+    from hvgui.gui.jobs.job import Job
+
+J = TypeVar("J", bound="Job[Any]")
+
+
+class Pages(Enum):
+    """The pages whose status line shows an operation. With those of nodes, the cluster's page shows it too."""
+
+    NONE = auto()
+    VM = auto()
+    NODE = auto()
+    NODES_OF_PLAN = auto()
+    ALL_NODES = auto()
+    VOLUME_OR_LUN = auto()
+    POOL = auto()
+
+
+class OperationKind(msgspec.Struct, frozen=True):
+    """An operation that a job can be made from."""
+
+    request: str
+    """The name of the request that starts the operation, such as `drain-node`."""
+    title: str
+    """The operation's name in Tasks, before translation."""
+    pages: Pages
+
+
+class JobKind(msgspec.Struct, Generic[J], frozen=True):
+    """What the window knows of a kind of job without importing it."""
+
+    load_job: Callable[[], type[J]]
+    """Returns the job's class. It also imports the module that registers the job's words with `describe_sent`."""
+    build_dialog: Callable[[J, CommandContext], Steps]
+    """Builds the dialog around a job that is running or has ended."""
+    tasks: tuple[TaskKind, ...] = ()
+    """The tasks that such a job can be made from. Each is shown on the page of its VM."""
+    operations: tuple[OperationKind, ...] = ()
+    has_incident: bool = False
+    """Whether the result stays in the status line until its incident is closed, also after the lab was reopened."""
+    is_drain: bool = False
+    """Whether the operations move all roles off their node."""
+
+    def is_kind_of(self, job: Job[Any]) -> bool:
+        """Return whether this entry declares a job."""
+        return type(job) is self.load_job()
+
+
+class JobKinds:
+    """All kinds of job, which are looked up by their work."""
+
+    def __init__(self, *entries: JobKind[Any]) -> None:
+        self.entries = entries
+        self.by_task: dict[TaskKind, JobKind[Any]] = {}
+        self.operations: dict[str, OperationKind] = {}
+        """The operations that a job can be made from, by the name of their request."""
+        self._by_request: dict[str, JobKind[Any]] = {}
+        for entry in entries:
+            for task_kind in entry.tasks:
+                self.by_task[task_kind] = entry
+            for operation in entry.operations:
+                self.operations[operation.request] = operation
+                self._by_request[operation.request] = entry
+
+    def of_work(self, work: Task | Operation) -> JobKind[Any] | None:
+        """Return the kind of job that is made from a task or an operation. None: there is none, as for a start."""
+        if isinstance(work, Task):
+            return self.by_task.get(work.kind)
+        return self._by_request.get(work.request)
+
+    def of_job(self, job: Job[Any]) -> JobKind[Any]:
+        """Return the entry of a job. That imports the jobs of the entries before it."""
+        for entry in self.entries:
+            if entry.is_kind_of(job):
+                return entry
+        raise LookupError(f"{type(job).__name__} has no JobKind")
+
+    def pages_of(self, operation: Operation) -> Pages:
+        """Return the pages whose status line shows an operation."""
+        declared = self.operations.get(operation.request)
+        return Pages.NONE if declared is None else declared.pages
+
+    def has_incident(self, operation: Operation) -> bool:
+        """Return whether an operation's result is shown for as long as its incident is open."""
+        entry = self.of_work(operation)
+        return entry is not None and entry.has_incident
+
+    def is_drain(self, operation: Operation) -> bool:
+        """Return whether an operation moves all roles off its node."""
+        entry = self.of_work(operation)
+        return entry is not None and entry.is_drain
