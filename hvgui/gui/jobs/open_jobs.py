@@ -91,7 +91,7 @@ class OpenJobs(QObject):
 
     def find_kept(self, work: Task | Operation) -> Job[Any] | None:
         """Return the latest kept job that a task or an operation belongs to."""
-        for job in reversed(self.kept()):
+        for job in self.kept()[::-1]:
             if job.has_task(work):
                 return job
         return None

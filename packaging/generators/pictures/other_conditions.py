@@ -22,8 +22,8 @@ class OtherConditionsScene(Scene):
         dialog = self._open("vm.live-migrate-ask", MigrateDialog)
         dialog.resize(984, 648)  # The offscreen screen is smaller than a typical one.
         self._wait(lambda: dialog.job.forecast.is_current)
-        dialog.try_other_conditions()
-        view = dialog.experiment_view
+        dialog.experiment.open()
+        view = dialog.experiment.view
         assert view is not None  # noqa: S101  just opened
         view.set_value(LINK_SPEEDS, 5 * GIGABIT)
         self._wait(lambda: view.experiment.is_current and not view.experiment.is_busy)

@@ -410,10 +410,10 @@ def test_several_vms_queue_and_each_gets_its_result(
     room.forecast(dialog)
     assert dialog.page.list is not None
     before, figures = _verdict(dialog), [row.figures for row in dialog.page.list.rows()]
-    assert dialog.overview.isVisible() and not dialog.graphs.isVisible()
+    assert dialog.several_vms.overview.isVisible() and not dialog.graphs.isVisible()
     dialog.page.list.opened.emit(dialog.page.list.moves[0])
     dialog.redraw()
-    assert dialog.graphs.passes.isVisible() and not dialog.overview.isVisible()
+    assert dialog.graphs.passes.isVisible() and not dialog.several_vms.overview.isVisible()
     assert before.startswith("Clients won't notice\n3 of 3 VMs will move.") and " s in all, " in before
     room.session.set_speed(0.01)  # The requests are made one after the other.
     dialog.buttons.main.click()
@@ -466,7 +466,7 @@ def _run_until_arrival(room: Office, dialog: MigrateDialog, vm: int) -> None:
 def test_cancel_only_ever_hits_the_vm_of_its_lane(qtbot: QtBot, office: Callable[[ClusterRecord], Office]) -> None:
     room = office(small_record(tuple(small_vm(n, gigabytes=1) for n in range(5))))
     dialog = _sent_and_paused(room, 5)
-    lanes = dialog.overview.lanes
+    lanes = dialog.several_vms.overview.lanes
     assert _verdict(dialog).startswith("Moving 5 VMs, 1 at a time")
     cancels = [lanes.cancel_place(number).center().toPoint() for number in range(5)]
     _run_until_arrival(room, dialog, 0)
@@ -480,14 +480,14 @@ def test_cancel_only_ever_hits_the_vm_of_its_lane(qtbot: QtBot, office: Callable
     assert not dialog.answer.brief.remarks
 
     qtbot.mouseClick(lanes, Qt.MouseButton.LeftButton, pos=lanes.place_of(1).center().toPoint())
-    assert dialog.graphs.passes.isVisible() and dialog.cancel_one.isVisible()
+    assert dialog.graphs.passes.isVisible() and dialog.several_vms.cancel_one.isVisible()
     _run_until_arrival(room, dialog, 1)
-    assert dialog.job.shown_vm == 1 and not dialog.cancel_one.isVisible()
-    dialog.show_all.click()
+    assert dialog.job.shown_vm == 1 and not dialog.several_vms.cancel_one.isVisible()
+    dialog.several_vms.show_all.click()
     assert lanes.isVisible() and lanes.lane(1).ending.endswith("s blackout")
     qtbot.keyClick(lanes, Qt.Key.Key_End)
     qtbot.keyClick(lanes, Qt.Key.Key_Return)
-    dialog.cancel_one.click()
+    dialog.several_vms.cancel_one.click()
     room.until(lambda: dialog.job.parts[4].phase is JobPhase.CANCELED)
 
 
@@ -495,7 +495,7 @@ def test_cancel_only_ever_hits_the_vm_of_its_lane(qtbot: QtBot, office: Callable
 def test_many_lanes_follow_the_moves_unless_pointed_at(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(sample("todays-business"))
     dialog = _sent_and_paused(room, 20)
-    lanes = dialog.overview.lanes
+    lanes = dialog.several_vms.overview.lanes
     lanes.setAttribute(Qt.WidgetAttribute.WA_UnderMouse)
     _run_until_arrival(room, dialog, lanes.moves[13].vm)
     assert lanes.scroll_bar.value() == 0
@@ -504,7 +504,7 @@ def test_many_lanes_follow_the_moves_unless_pointed_at(office: Callable[[Cluster
     latest = max(number for number, move in enumerate(lanes.moves) if move.is_running)
     assert lanes.scroll_bar.value() > 0
     assert lanes.item_at(lanes.place_of(latest).center()) == latest
-    assert not cut_painted_texts(dialog.overview)
+    assert not cut_painted_texts(dialog.several_vms.overview)
     queued = [part for part in dialog.job.parts if part.task.state is TaskState.QUEUED]
     dialog.cancel_job()
     room.until(lambda: all(part.phase.is_over for part in queued))
@@ -602,7 +602,7 @@ def test_after_a_migration_both_kinds_are_compared_from_the_node_that_it_left(
     room.forecast(dialog)
     room.go(dialog)
     room.until(lambda: room.bridge.cluster.vms[VmId(0)].owner == 1 and not room.bridge.cluster.tasks)
-    dialog.compare()
+    dialog.one_vm.compare()
     room.until(lambda: bool(room.window.findChildren(MigrationComparison)))
     (comparison,) = room.window.findChildren(MigrationComparison)
     room.until(lambda: all(side.forecast is not None for side in comparison.sides))

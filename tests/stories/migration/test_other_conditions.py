@@ -160,7 +160,7 @@ def test_keyboard_moves_a_slider_and_escape_returns_to_the_form_as_it_was(qtbot,
     assert experiment.wanted == experiment.route.real
     qtbot.keyClick(view.speed.slider, Qt.Key.Key_Escape)
 
-    assert dialog.experiment_view is None
+    assert dialog.experiment.view is None
     assert dialog.buttons.main.isVisible()
     assert dialog.page.form.choices == choices
 
@@ -192,11 +192,11 @@ def test_experiment_makes_way_for_the_form_when_the_target_fails(user: Newcomer)
 
     user.bridge.submit(CrashNode(view.experiment.route.migration.to))
 
-    user.until(lambda: dialog.experiment_view is None)
-    assert not dialog.try_button.isEnabled()
-    assert dialog.try_button.toolTip()
+    user.until(lambda: dialog.experiment.view is None)
+    assert not dialog.experiment.try_button.isEnabled()
+    assert dialog.experiment.try_button.toolTip()
     user.presses("Quick migration")
-    user.until(dialog.try_button.isHidden)
+    user.until(dialog.experiment.try_button.isHidden)
 
 
 @pytest.mark.thorough

@@ -58,7 +58,7 @@ def test_blackout_stays_until_an_input_changes(qtbot, app):
     dialog = user.sees(MigrateDialog)
     job = dialog.job
     user.until(lambda: job.expected_tasks and dialog.answer.brief.rating is Rating.GOOD)
-    assert dialog.try_button.sizeHint().height() <= dialog.answer.details.links[0].sizeHint().height()
+    assert dialog.experiment.try_button.sizeHint().height() <= dialog.answer.details.links[0].sizeHint().height()
     seconds = job.expected_tasks[job.shown_vm].result.blackout_seconds
     job.steady.release()
     # As if an earlier forecast had been shorter.

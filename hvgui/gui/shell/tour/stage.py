@@ -173,9 +173,9 @@ class TourStage:
         dialog = self.dialog
         if not isinstance(dialog, MigrateDialog):
             return
-        dialog.try_other_conditions()
-        if dialog.experiment_view is not None:
-            dialog.experiment_view.set_value(LINK_SPEEDS, bytes_per_second)
+        dialog.experiment.open()
+        if dialog.experiment.view is not None:
+            dialog.experiment.view.set_value(LINK_SPEEDS, bytes_per_second)
 
     def _fill_form(self, request: Request) -> None:
         from hvgui.gui.jobs.dialog import JobDialog  # noqa: PLC0415  not before a job is shown

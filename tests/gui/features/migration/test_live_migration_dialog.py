@@ -417,11 +417,11 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context = OpenDialogs(qtbot)
     dialog = context.open()
     if is_running:
-        dialog.slow_motion_box.setChecked(True)
+        dialog.one_vm.slow_motion_box.setChecked(True)
         dialog.buttons.main.click()
         context.accept()
         play(context.bridge, context.session, list(Script(live_task()).frames())[:60])
-        dialog.compare()
+        dialog.one_vm.compare()
     context.bridge.stop()
     context.bridge.deleteLater()
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)

@@ -171,14 +171,14 @@ def test_one_of_several_vms_that_fits_nowhere_has_its_bars_when_selected(qtbot, 
     app = furnished(_crowded())
     app.window.services.ask_migration((VM, VmId(1)), TaskKind.LIVE_MIGRATION, None)
     dialog = visible_widget(app, JobDialog)
-    qtbot.waitUntil(dialog.overview.isVisible)
-    dialog.overview.picture.vm_opened.emit(VM)
+    qtbot.waitUntil(dialog.several_vms.overview.isVisible)
+    dialog.several_vms.overview.picture.vm_opened.emit(VM)
     qtbot.waitUntil(dialog.refusal.isVisible)
     _wait_for(qtbot, dialog, "memory")
     qtbot.waitUntil(lambda: dialog.refusal.refused is not None)
     assert len(dialog.refusal.bars.candidates) == 2
-    dialog.show_all.click()
-    qtbot.waitUntil(lambda: dialog.overview.isVisible() and dialog.refusal.isHidden())
+    dialog.several_vms.show_all.click()
+    qtbot.waitUntil(lambda: dialog.several_vms.overview.isVisible() and dialog.refusal.isHidden())
 
 
 @pytest.mark.thorough

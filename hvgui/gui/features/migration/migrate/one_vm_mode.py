@@ -1,0 +1,124 @@
+"""The mode of the Migrate dialog that shows one migration: its graphs, its steps and its own buttons."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QObject
+from PySide6.QtWidgets import QCheckBox
+
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.gui.features.migration.migrate.graphs import MigrationGraphs
+from hvgui.gui.features.migration.migrate.job import MigrateJob
+from hvgui.gui.features.migration.migrate.page import MigratePage
+from hvgui.gui.graphs.migration_scene import MigrationScene
+from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.button_row import show_button_state
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.measurements.history import history_of
+from hvgui.gui.model.migration import SlowMotion
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import push_button, with_name
+
+
+class OneVmMode(QObject):
+    """Draws the migration of the VM in view, which may be one of several."""
+
+    def __init__(self, dialog: JobDialog[MigrateJob], page: MigratePage, graphs: MigrationGraphs) -> None:
+        super().__init__(dialog)
+        job = dialog.job
+        self._dialog = dialog
+        self._job = job
+        self._page = page
+        self._graphs = graphs
+        self._recordings = history_of(job.bridge).migrations
+        self._recorded_vm = job.shown_vm
+        self._recordings.watch(self._recorded_vm)
+        self._slow_motion = SlowMotion(job.bridge, job.shown_vm, self)
+        self.compare_button = push_button("", "compare", self.compare, dialog)
+        self.slow_motion_box = with_name(QCheckBox(tr("&Slow motion"), dialog), "slow motion")
+        self.slow_motion_box.setToolTip(
+            tr("Slows down the simulation from shortly before the blackout until the VM runs on the other node.")
+        )
+        self.slow_motion_box.toggled.connect(self._slow_motion.turn)
+        dialog.buttons.add_own(self.compare_button)
+        dialog.buttons.add_own(self.slow_motion_box)
+
+    def stop_work(self) -> None:
+        """End the recording and the slow motion."""
+        self._recordings.unwatch(self._recorded_vm)
+        self._slow_motion.stop_work()
+
+    # The graphs
+
+    def draw(self) -> None:
+        """Draw what a real cluster has measured, or else the simulated migration."""
+        if self._job.has_measurements:
+            self._draw_measured()
+        elif (scene := self._job.scene()) is not None:
+            self._draw_simulated(scene)
+        else:
+            self.hide()
+
+    def _draw_simulated(self, scene: MigrationScene) -> None:
+        job = self._job
+        self._graphs.show_scene(scene, self._why_no_passes(), is_refused=job.draft.is_blocked(scene.vm.id))
+        if job.phase is JobPhase.DRAFTING:
+            self._page.show_draft(scene, self._graphs.steps)
+        else:
+            self._page.show_progress(scene, self._graphs.steps)
+        self._graphs.setVisible(self._dialog.refusal.isHidden())
+
+    def _draw_measured(self) -> None:
+        measured = self._job.measured()
+        if measured is None:
+            self.hide()
+            return
+        self._page.show_measured(measured)
+        self._graphs.show_measured(measured)
+        self._graphs.show()
+
+    def hide(self) -> None:
+        """Show no migration, neither in the graphs nor on the left side."""
+        self._page.show_no_migration()
+        self._graphs.hide()
+
+    def _why_no_passes(self) -> str:
+        job = self._job
+        if job.phase.is_over:
+            return tr("No pass was completed.")
+        if job.phase.is_active or job.forecast.is_coming or job.draft.is_checking:
+            return tr("Calculating the passes...")
+        return tr("The passes appear here when the migration can start.")
+
+    def record_shown_vm(self) -> None:
+        """Have the VM in view recorded. Of very many migrations, the history only records those that are watched."""
+        vm = self._job.shown_vm
+        if vm != self._recorded_vm:
+            self._recordings.unwatch(self._recorded_vm)
+            self._recordings.watch(vm)
+            self._recorded_vm = vm
+            self._slow_motion.watch(vm)
+
+    # The buttons
+
+    def show_buttons(self) -> None:
+        """Offer Compare and Slow motion where they apply."""
+        job = self._job
+        show_button_state(self.compare_button, self._compare_button_state())
+        self.slow_motion_box.setVisible(job.backend.is_simulated and job.kind is TaskKind.LIVE_MIGRATION)
+
+    def _compare_button_state(self) -> ButtonState | None:
+        job = self._job
+        if not job.backend.is_simulated or job.is_for_several or job.phase.is_active:
+            return None
+        return ButtonState(
+            tr("C&ompare..."), job.why_frozen(), tr("Shows live and quick migration of this VM side by side.")
+        )
+
+    def compare(self) -> None:
+        """Compare live and quick migration to the target. A finished one stands for its type as it happened."""
+        job = self._job
+        recorded = None
+        if job.phase is JobPhase.DONE and job.kind is not TaskKind.MOVE:
+            recorded = job.shown_task
+        self._dialog.context.window.compare_migrations(job.shown_vm, self._page.form.choices.target, recorded)
