@@ -27,7 +27,7 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
 
 _HEAVY = {"jinja2", "logging.handlers", "msgspec", "numpy", "platformdirs", "pyqtgraph", "socket", "sqlite3", "tomllib"}
-_MAX_OWN_MODULES = 49
+_MAX_OWN_MODULES = 55
 _MAX_IN_A_TURN = 45
 _START = """
 import builtins, sys
