@@ -233,12 +233,11 @@ class SuggestionBar(QFrame):
             button.setVisible(suggestion in offered)
             enable_unless(button, why_not, tr(suggestion.tooltip))
             set_role(button, "main" if suggestion is next_step else "")
-            if suggestion.name in self.tried:
-                button.setIcon(icon("circle-check", Rating.GOOD))
-                button.setAccessibleDescription(tr("Done"))
-            else:
-                button.setIcon(QIcon())
-                button.setAccessibleDescription("")
+            is_tried = suggestion.name in self.tried
+            button.setAccessibleDescription(tr("Done") if is_tried else "")
+            mark = icon("circle-check", Rating.GOOD) if is_tried else QIcon()
+            if mark.cacheKey() != button.icon().cacheKey():  # Even the same icon would lay out the window again.
+                button.setIcon(mark)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)

@@ -6,7 +6,7 @@ down painting.
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterable, Iterator
+from collections.abc import Collection, Container, Iterable, Iterator
 from functools import cache
 from typing import Any, NamedTuple, Protocol
 
@@ -270,12 +270,14 @@ def selected_spans(selection: QItemSelectionModel) -> Iterator[tuple[QModelIndex
             yield area.parent(), area.top(), area.bottom()
 
 
-def runs_of(rows: set[int]) -> Iterator[tuple[int, int]]:
-    """Return the first and the last of each run of consecutive rows."""
-    if rows and max(rows) - min(rows) + 1 == len(rows):  # As after Ctrl+A.
-        return iter([(min(rows), max(rows))])
-    firsts = sorted(row for row in rows if row - 1 not in rows)
-    lasts = sorted(row for row in rows if row + 1 not in rows)
+def runs_of(rows: Collection[int]) -> Iterator[tuple[int, int]]:
+    """Return the first and the last of each run of consecutive rows. No row may be given twice."""
+    ordered = sorted(rows)
+    if ordered and ordered[-1] - ordered[0] + 1 == len(ordered):  # As after Ctrl+A.
+        return iter([(ordered[0], ordered[-1])])
+    present = set(rows)
+    firsts = [row for row in ordered if row - 1 not in present]
+    lasts = [row for row in ordered if row + 1 not in present]
     return zip(firsts, lasts, strict=True)
 
 
@@ -316,7 +318,8 @@ class LargeSelection(QObject):
         selection = self._view.selectionModel()
         spans = list(selected_spans(selection))
         if sum(last - first + 1 for _, first, last in spans) * self._model.columnCount() > _MANY_CELLS:
-            self._keys = {key for span in spans for key in self._rows.keys_in(*span)}
+            for span in spans:
+                self._keys.update(self._rows.keys_in(*span))
             with QSignalBlocker(selection):
                 selection.clearSelection()
 
@@ -329,7 +332,7 @@ class LargeSelection(QObject):
         index = self._model.index
         right = self._model.columnCount() - 1
         for parent, rows in self._rows.rows_with(keys):
-            for first, last in runs_of(set(rows)):
+            for first, last in runs_of(rows):
                 ranges.select(index(first, 0, parent), index(last, right, parent))
         selection = self._view.selectionModel()
         with QSignalBlocker(selection):

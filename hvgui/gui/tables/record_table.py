@@ -99,22 +99,22 @@ class RecordTable(TableModel):
         if refresh.replaced or refresh.removed_vms:
             return True
         others_matter = (refresh.nodes or refresh.things) and not self._has_same_vms_by_name()
-        if others_matter or any(self.row_of(ref) is None for ref in changed):
+        positions = [position for position in map(self.row_of, changed) if position is not None]
+        if others_matter or len(positions) < len(changed):
             return True
         if self._sorted_by is not None and self.columns[self._sorted_by].live:
             return refresh.metrics and self._refreshes % _REFRESHES_PER_SORT == 0
         # Only a sorted list of all VMs knows where each belongs.
         if self._sorted_by is None or len(self._rows) != len(self._cluster_view.cluster.vms):
             return bool(changed)
-        new_keys = zip(changed, self.sort_keys(changed), strict=True)
-        return any(key != self._sort_keys[ref] for ref, key in new_keys)
+        return self.sort_keys(changed) != [self._sort_keys[position] for position in positions]
 
     def _has_same_vms_by_name(self) -> bool:
         """Return whether the rows are the same VMs as before, in an order that no other object affects."""
         is_by_name = self._sorted_by is not None and self.columns[self._sorted_by].id == "name"
         if not (is_by_name and self._rows and self._rows[0].kind is _VM):
             return False
-        return list(self.source()) == list(self._sort_keys)
+        return list(self.source()) == self._unsorted_rows
 
     def dragged(self, rows: tuple[Ref, ...]) -> tuple[QMimeData, str] | None:
         """Return VMs as data for dragging to a node in the tree."""

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Container, Hashable, Iterable
 from functools import partial
-from itertools import count, repeat
+from itertools import compress, count, repeat
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -57,8 +57,10 @@ class TableModel(QStandardItemModel):
         """The added rows by key."""
         self._rows: list[Any] = []
         self._positions: dict[Hashable, int] | None = None
-        self._sort_keys: dict[Hashable, Any] = {}
-        """The sort key of each row."""
+        self._unsorted_rows: list[Any] = []
+        """The rows of a sorted table in their original order."""
+        self._sort_keys: list[Any] = []
+        """The sort key of each row of a sorted table, from the top."""
         self._filter = ""
         self._sorted_by = kind.sorted_by
         self._descending = False
@@ -174,7 +176,11 @@ class TableModel(QStandardItemModel):
 
     def rows_with(self, keys: Container[Hashable]) -> list[tuple[QModelIndex, list[int]]]:
         """See `KeyedRows`."""
-        return [(QModelIndex(), [row for row, key in enumerate(self.keys_of(self._rows)) if key in keys])]
+        return [(QModelIndex(), self._find_rows(keys))]
+
+    def _find_rows(self, keys: Container[Hashable]) -> list[int]:
+        is_wanted = map(keys.__contains__, self.keys_of(self._rows))
+        return list(compress(count(), is_wanted))
 
     def _by_key(self, rows: Iterable[Any]) -> dict[Hashable, Any]:
         row_list = tuple(rows)
@@ -214,7 +220,10 @@ class TableModel(QStandardItemModel):
         cells = [(keys[index.row()], index.column()) for index in before]
         self._rows = rows
         self._positions = None
-        numbers = [(self.row_of(key), column) for key, column in cells]
+        # These are few, and `row_of` would note the positions of all rows.
+        new_keys = list(self.keys_of(rows))
+        new_rows = {new_keys[row]: row for row in self._find_rows({key for key, _ in cells})}
+        numbers = [(new_rows.get(key), column) for key, column in cells]
         # Both the old and the new indexes must exist while they are exchanged.
         self._set_row_count(max(len(keys), len(rows)))
         after = [QModelIndex() if row is None else self.index(row, column) for row, column in numbers]
@@ -227,15 +236,10 @@ class TableModel(QStandardItemModel):
         if self._sorted_by is None:
             return rows
         keys = self.sort_keys(rows)
-        self._sort_keys = dict(zip(self.keys_of(rows), keys, strict=True))
-        # None can't be compared, so the rows with an empty cell are set apart.
-        positions = [position for position, key in enumerate(keys) if key is not None]
-        positions.sort(key=keys.__getitem__, reverse=self._descending)
-        filled = [rows[position] for position in positions]
-        if len(filled) == len(rows):
-            return filled
-        empty = [row for row, key in zip(rows, keys, strict=True) if key is None]
-        return filled + empty if self._descending else empty + filled
+        positions = _sort_positions(keys, descending=self._descending)
+        self._unsorted_rows = rows
+        self._sort_keys = [keys[position] for position in positions]
+        return [rows[position] for position in positions]
 
     # QAbstractItemModel
 
@@ -275,6 +279,16 @@ class TableModel(QStandardItemModel):
         """Return rows as data for dragging with a description, or None if they can't be dragged (see `TableKind`)."""
         del rows
         return None
+
+
+def _sort_positions(keys: list[Any], *, descending: bool) -> list[int]:
+    """Return the positions of the keys in sorted order. None can't be compared, and counts as the lowest."""
+    filled = [position for position, key in enumerate(keys) if key is not None]
+    filled.sort(key=keys.__getitem__, reverse=descending)
+    if len(filled) == len(keys):
+        return filled
+    empty = [position for position, key in enumerate(keys) if key is None]
+    return filled + empty if descending else empty + filled
 
 
 class Column(msgspec.Struct, frozen=True):

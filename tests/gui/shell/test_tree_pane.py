@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import cProfile
+from unittest import mock
 
 import msgspec
 import pytest
@@ -250,6 +251,7 @@ def test_rows_are_laid_out_and_changed_without_a_call_to_python_for_each(invento
     model, tree = inventory._model, inventory.tree
     root = model.index(0, 0)
     first, last = model.index(0, 0, root), model.index(model.rowCount(root) - 1, 1, root)
+    model.dataChanged.emit(first, last)  # This starts a timer, which the harness notes with many calls.
     with cProfile.Profile() as profile:
         tree.expandAll()
         tree.doItemsLayout()
@@ -272,3 +274,28 @@ def test_vm_dropped_on_another_vm_goes_to_its_node_or_folder(inventory: TreePane
     model.cluster_view.flush()
     model.dropMimeData(data, move, -1, -1, model.index_of_ref(vm_ref(1)))
     assert folders.folder_of(vms[VmId(0)]) == folder
+
+
+def test_only_rows_that_look_different_are_repainted(window: MainWindow, inventory: TreePane) -> None:
+    tree, model = inventory.tree, inventory._model
+    cluster = model.cluster_view.cluster
+    running = cluster.vms[VmId(0)]
+    paused = msgspec.structs.replace(running, state=VmState.PAUSED)
+    tree.scrollTo(model.index_of_ref(vm_ref(0)))
+
+    def list_repainted(vm) -> list[Ref]:
+        cluster.put(vm)
+        with mock.patch.object(tree._rows, "paint_row", wraps=tree._rows.paint_row) as paint_row:
+            model._notify_spans(model._whole_spans([tree_key(Ref(Kind.SERVICES))]))
+            for _ in range(3):
+                QApplication.processEvents()
+        return [model.ref_at(call.args[1]) for call in paint_row.call_args_list]
+
+    window.show()
+    list_repainted(running)
+    assert list_repainted(running) == []
+    assert list_repainted(paused) == [vm_ref(0)]
+    # A state that was only painted in between mustn't stay on screen.
+    cluster.put(running)
+    tree.viewport().repaint()
+    assert list_repainted(paused) == [vm_ref(0)]

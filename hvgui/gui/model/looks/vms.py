@@ -43,7 +43,7 @@ def vm_look(cluster: Cluster, vm: VirtualMachine) -> Look:
 
 def simply_runs(vm: VirtualMachine) -> bool:
     """Return whether a VM runs, and its own record gives no reason to say more."""
-    if vm.state is not VmState.RUNNING or vm.task is not None:
+    if not vm.is_running or vm.task is not None:
         return False
     if vm.pending or vm.is_failed:
         return False

@@ -9,12 +9,14 @@ from collections.abc import Sequence
 from functools import partial
 from itertools import takewhile
 from operator import itemgetter
+from typing import NamedTuple
 
 from PySide6.QtCore import (
     QEvent,
     QItemSelection,
     QItemSelectionModel,
     QModelIndex,
+    QPoint,
     QRect,
     QSize,
     Qt,
@@ -46,6 +48,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.migration import bar_share, cpu_shares
 from hvgui.gui.model.objects import Kind, Ref, ref_of, tree_key
+from hvgui.gui.model.scheduling.plain_timer import timer
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.style.accessibility import move_focus_line, paint_focus_line
 from hvgui.gui.style.rich_tooltip import RichTip
@@ -53,6 +56,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr, vm_count_text
 from hvgui.gui.tables.cells import (
     Area,
+    Cell,
     Index,
     LargeSelection,
     TextPainter,
@@ -117,6 +121,7 @@ class Tree(QTreeView):
         self.setColumnHidden(1, True)
         self._rows = TreeDelegate(model, self)
         self.setItemDelegate(self._rows)
+        self._repaint_timer = timer("repaint the tree", self, self._repaint_changed_rows)
         self._dragged_over = _NO_DRAG
         self.drop_tip = RichTip(self)
         self._emitted_refs: tuple[Ref, ...] = ()
@@ -170,10 +175,25 @@ class Tree(QTreeView):
         Qt would ask each of them whether it now has children, and also the thousands of rows that may be expanded
         between them.
         """
-        if last.row() > first.row() and not QAccessible.isActive():
-            self.viewport().update()
-        else:
+        if last.row() <= first.row() or QAccessible.isActive():
             super().dataChanged(first, last, list(roles))
+        elif not self._repaint_timer.isActive():
+            self._repaint_timer.start()
+
+    def _repaint_changed_rows(self) -> None:
+        """Repaint the rows in view that look different now. During a job, most changes are out of sight."""
+        viewport = self.viewport()
+        before = self._rows.shown
+        self._rows.shown = {}
+        if not self.isVisible():
+            return
+        index = self.indexAt(QPoint(0, 0))
+        while index.isValid() and (area := self.visualRect(index)).top() < viewport.height():
+            key = self._model.key_at(index)
+            contents = self._rows.shown[key] = self._rows.read_row(index)
+            if contents != before.get(key):
+                viewport.update(0, area.top(), viewport.width(), area.height())
+            index = self.indexBelow(index)
 
     def selectionCommand(self, index: Index, event: QEvent | None = None) -> QItemSelectionModel.SelectionFlag:
         """Keep the selection on a click outside the rows, so that the page doesn't change."""
@@ -309,6 +329,14 @@ class Tree(QTreeView):
             self.chosen.emit(refs)
 
 
+class RowContents(NamedTuple):
+    """All that a row shows of its object."""
+
+    name: Cell
+    state: Cell
+    done_share: float | None
+
+
 class TreeDelegate(QStyledItemDelegate):
     """Paints the first column. The second one is hidden and only for screen readers."""
 
@@ -316,6 +344,15 @@ class TreeDelegate(QStyledItemDelegate):
         super().__init__(parent)
         self._model = model
         self.lettering = TextPainter()
+        self.shown: dict[int, RowContents | None] = {}
+        """What the rows with these keys are known to show."""
+
+    def read_row(self, index: Index) -> RowContents | None:
+        """Return what a row should show, or None if its object no longer exists."""
+        cells = self._model.row_cells(index)
+        if cells is None:
+            return None
+        return RowContents(*cells, self._done_share(index))
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """All rows have the height of the first."""
@@ -323,10 +360,14 @@ class TreeDelegate(QStyledItemDelegate):
 
     def paint_row(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
         """Paint the row on its background, starting at its icon."""
-        cells = self._model.row_cells(index)
-        if cells is None:
+        contents = self.read_row(index)
+        if contents is None:
+            self.shown.clear()
             return
-        name, state = cells
+        key = self._model.key_at(index)
+        if contents != self.shown.get(key):
+            self.shown.pop(key, None)  # Perhaps only a part of the row is painted.
+        name, state, done = contents
         left, top, width, height = area
         scheme = colors()
         lettering = self.lettering
@@ -343,7 +384,6 @@ class TreeDelegate(QStyledItemDelegate):
             lettering.write(painter, (right - beside, top, beside, height), state.text, at_right=True, is_name=False)
         painter.setPen(ink(scheme.on_selected if chosen else scheme.of(name.tint or Ink.TEXT)))
         lettering.write(painter, (left, top, right - left, height), name.text, at_right=False, is_name=True)
-        done = self._done_share(index)
         if done is not None:
             painter.fillRect(first, top + height - 2, right - first, 2, ink(scheme.border))
             painter.fillRect(first, top + height - 2, max(2, round((right - first) * done)), 2, ink(scheme.accent))
