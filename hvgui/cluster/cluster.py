@@ -964,29 +964,22 @@ class StorageIndex:
 
     def count_vm(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
         """Update the index for a changed VM. None stands for a VM that was just added or removed."""
-        old = before.disks if before is not None else ()
-        new = after.disks if after is not None else ()
-        if before is None or after is None or before.snapshots is not after.snapshots:
+        if before is not None and after is not None and _uses_same_storage(before, after):
+            return
+        if before is not None:
             self._count_snapshots(before, -1)
+            self._count(before.disks, -1)
+            for place in _storage_places(before.disks):
+                self._vms[place].pop(before.id, None)
+        if after is not None:
             self._count_snapshots(after, +1)
-        if old is new or _are_on_same_volumes(old, new):
-            return
-        self._count(old, -1)
-        self._count(new, +1)
-        present = after if after is not None else before
-        if present is None:
-            return
-        old_places = _storage_places(old)
-        new_places = _storage_places(new)
-        for place in old_places:
-            if place not in new_places:
-                self._vms[place].pop(present.id, None)
-        for place in new_places:
-            self._vms.setdefault(place, {})[present.id] = None
+            self._count(after.disks, +1)
+            for place in _storage_places(after.disks):
+                self._vms.setdefault(place, {})[after.id] = None
 
-    def _count_snapshots(self, vm: VirtualMachine | None, sign: int) -> None:
+    def _count_snapshots(self, vm: VirtualMachine, sign: int) -> None:
         """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
-        if vm is None or not vm.snapshots:
+        if not vm.snapshots:
             return
         self.with_snapshots += sign
         for snapshot in vm.snapshots:
@@ -1018,6 +1011,11 @@ class StorageIndex:
         for disk in disks:
             if disk.lun is not None and disk.volume is None and disk.kind is not DiskKind.PHYSICAL:
                 self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * disk.file_bytes
+
+
+def _uses_same_storage(before: VirtualMachine, after: VirtualMachine) -> bool:
+    """Return whether a change to a VM surely leaves the `StorageIndex` as it is."""
+    return before.snapshots is after.snapshots and _are_on_same_volumes(before.disks, after.disks)
 
 
 def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, ...]) -> bool:

@@ -80,7 +80,6 @@ def metrics_sample(world: World) -> MetricsSample:
     vcpus = guests.vcpus
     assigned = guests.assigned_bytes
     wanted = guests.wanted_now(Use.CPU, cluster, world.random_key) * active
-    demand = np.where(assigned > 0.0, dynamic_memory.demand_of(world), 0.0)
 
     # Networks: first the transfers, then the guests' traffic as far as the links have room, then iSCSI and the pool.
     link_sent, link_received = link_rates(world)
@@ -106,12 +105,19 @@ def metrics_sample(world: World) -> MetricsSample:
         vm_cpu_wanted_share=wanted,
         vm_owner_node=owner.astype(np.float64),
         vm_memory_bytes=assigned.copy(),
-        vm_memory_demand_bytes=world.memory.reported_demand(demand, assigned),
+        vm_memory_demand_bytes=sample_memory_demand(world),
         vm_memory_target_bytes=world.memory.targets(assigned),
         vm_memory_balloon_bytes=world.memory.balloons(assigned),
         vm_copy_bytes_per_second=_copy_rates(world, vms),
         **{name: getattr(io, name) for name in io.__struct_fields__},
     )
+
+
+def sample_memory_demand(world: World) -> Column:
+    """Return `vm_memory_demand_bytes` of `metrics_sample`."""
+    assigned = world.guests.assigned_bytes
+    demand = np.where(assigned > 0.0, dynamic_memory.demand_of(world), 0.0)
+    return world.memory.reported_demand(demand, assigned)
 
 
 def storage_sample(world: World) -> storage_io.IoMetrics:

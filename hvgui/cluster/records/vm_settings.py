@@ -340,7 +340,7 @@ class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache
     @property
     def usual(self) -> float:
         """Return the average load."""
-        if self.kind is CurveKind.RECORDED and self.recorded:
+        if self.recorded and self.kind is CurveKind.RECORDED:
             return sum(self.recorded) / len(self.recorded)
         if self.kind is CurveKind.BURSTY:
             return self.level + self.swing * self.burst_share

@@ -16,6 +16,7 @@ import hashlib
 import re
 from collections import Counter
 from collections.abc import Iterable
+from functools import cached_property
 
 import msgspec
 
@@ -72,10 +73,10 @@ class VmState(WordedState):
     CRITICAL = "critical"
     """Failed: its node or its storage has failed, and it hasn't been restarted yet."""
 
-    @property
+    @cached_property  # It's asked very often.
     def holds_memory(self) -> bool:
         """Return whether a VM in this state uses memory of its node."""
-        return self._value_ not in ("off", "saved", "critical")  # by value, which is quicker: it's asked very often
+        return self._value_ not in ("off", "saved", "critical")
 
     @property
     def is_down(self) -> bool:

@@ -269,7 +269,7 @@ def restore(data: bytes, *, shortcuts: bool = True) -> World:
 
 def restore_own(data: bytes) -> World:
     """Load what this program has just saved of a running simulation. Unlike a file, that needs no check."""
-    record = _decoded(data)
+    record: _Columns = msgspec.msgpack.decode(data, type=_WorldRecord)
     return with_shortcuts(_restore_world(record, _plain_state(record)))
 
 

@@ -69,8 +69,10 @@ def read_guest_disks(cluster: Cluster) -> GuestDisks:
 
 def _shares_by_lun(cluster: Cluster, disks: tuple[VirtualDisk, ...]) -> list[tuple[LunId, float]]:
     """Return the share of a guest's access that goes to each LUN. It's distributed evenly over the disks in use."""
-    count: dict[LunId, int] = {}
     used = disks_in_use(disks)
+    if len(used) == 1 and used[0].volume is not None:  # most VMs
+        return [(cluster.volumes[used[0].volume].lun, 1.0)]
+    count: dict[LunId, int] = {}
     for disk in used:
         lun = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
         if lun is not None:

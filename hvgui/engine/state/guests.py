@@ -10,7 +10,6 @@ live migrations measure time in seconds of `work`.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from operator import attrgetter
 from typing import ClassVar, NamedTuple
 
@@ -219,8 +218,7 @@ class Guests(VmColumns):
         used = self.delivered[vms]
         if self._may_emulate():
             used += self._emulation_processors[vms] * self.running[vms]
-        hour = max(0, self.tick) // int(HOUR_SECONDS) % WEEK_HOURS
-        own = self.own_processors.item(node) + self._host_loads.item(hour, node)
+        own = self.own_processors.item(node) + self.host_loads_at(max(0, self.tick)).item(node)
         return max(0.0, self._capacities.item(node) - (float(np.add.reduce(used)) + own))
 
     def host_loads_at(self, ticks: int | Rows) -> Column:
@@ -359,8 +357,8 @@ def is_executing(vm: VirtualMachine) -> bool:
 
 def load_curves(use: Use, cluster: Cluster, vms: Rows | None = None) -> Curves:
     """Return the load curves of all VM IDs for one resource, or those of some VMs."""
-    ids: Iterable[int] = range(cluster.vm_rows) if vms is None else vms.tolist()
-    records = (cluster.vms.get(VmId(vm)) for vm in ids)
+    rows = np.arange(cluster.vm_rows) if vms is None else vms
+    records = map(cluster.vms.get, rows.tolist())
     loads = [_NO_LOAD if vm is None else vm.load for vm in records]
     usual = [load.usual_cpu for load in loads] if use is Use.CPU else None
     return Curves(use, list(map(_CURVE_OF[use], loads)), usual, vms)

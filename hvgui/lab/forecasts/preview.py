@@ -32,7 +32,9 @@ from hvgui.engine.metrics import (
     bytes_left,
     metrics_sample,
     migration_progress,
+    node_memory,
     node_sent_rates,
+    sample_memory_demand,
     storage_sample,
     task_traffic,
 )
@@ -175,11 +177,23 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     """The load of each SAN whose `SanTraffic` was asked for."""
 
 
+_SINGLE_COLUMNS: dict[str, Callable[[World], Column]] = {
+    "node_sent_bytes_per_second": node_sent_rates,
+    "node_memory_bytes": lambda world: node_memory(world, max(world.cluster.nodes, default=-1) + 1),
+    "vm_owner_node": lambda world: world.guests.owner.astype(np.float64),
+    "vm_memory_bytes": lambda world: world.guests.assigned_bytes,
+    "vm_memory_demand_bytes": sample_memory_demand,
+    "vm_memory_balloon_bytes": lambda world: world.memory.balloons(world.guests.assigned_bytes),
+}
+"""The columns of `MetricsSample` that can be had without a whole sample."""
+
+
 class _SampledMoment:
     """The performance data of the present second. A whole sample is only taken for a metric that needs it."""
 
     def __init__(self, world: World) -> None:
         self._world = world
+        self._columns: dict[str, Column] = {}
 
     @cached_property
     def sample(self) -> MetricsSample:
@@ -196,10 +210,10 @@ class _SampledMoment:
         return self.storage.disks
 
     def column(self, name: str) -> Column:
-        if name == "node_sent_bytes_per_second":
-            return node_sent_rates(self._world)
-        if name == "vm_memory_bytes":
-            return self._world.guests.assigned_bytes
+        if name in _SINGLE_COLUMNS:
+            if name not in self._columns:
+                self._columns[name] = _SINGLE_COLUMNS[name](self._world)
+            return self._columns[name]
         source = self.storage if name in IoMetrics.__struct_fields__ else self.sample
         column: Column = getattr(source, name)
         return column

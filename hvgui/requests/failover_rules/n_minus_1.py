@@ -49,6 +49,7 @@ _PLENTY_BYTES = 2**60
 """More memory than any VM needs, to check a node for everything except its memory."""
 _PAIR = 2
 _Numbers = NDArray[np.float64]
+_Room = tuple[int, int, int]
 
 
 class LossResult(msgspec.Struct, frozen=True):
@@ -154,15 +155,17 @@ def left_without_node(needs: _Numbers, room: _Numbers, crowd: NDArray[np.intp]) 
 class SpareCapacity:
     """Answers N-1 queries for one state of a cluster. Migrations and restarts in progress count as complete."""
 
-    def __init__(self, cluster: Cluster, placed: int = 0) -> None:
-        """`placed`: how much of `MAX_PLACED` no question may use."""
+    def __init__(self, cluster: Cluster, placed: int = 0, *, known_room: dict[NodeId, _Room] | None = None) -> None:
+        """`placed`: how much of `MAX_PLACED` no question may use. `known_room`: the rows of `room` for some nodes."""
         self.before_tasks = cluster
         """The cluster in which VMs that are on their way are still on their old nodes."""
         self.cluster = cluster = _after_tasks(cluster)
         self.hosts = [node.id for node in cluster.open_nodes]
         self._alive = [node for node in cluster.nodes if is_alive(cluster, node)]
         self._rooms = Rooms(cluster)
-        self.room: _Numbers = np.array([self._room_on(node) for node in self.hosts], dtype=np.float64).reshape(-1, 3)
+        known_room = known_room or {}
+        self._room_by_node = {node: known_room.get(node) or self._room_on(node) for node in self.hosts}
+        self.room: _Numbers = np.array(list(self._room_by_node.values()), dtype=np.float64).reshape(-1, 3)
         """A row for each of the `hosts`: the memory, virtual processors and VMs that it can still take."""
         self._masks: dict[Hashable, int] = {}
         self._needs: dict[NodeId, tuple[_Numbers, int]] = {}
@@ -377,9 +380,15 @@ class SpareCapacity:
             loss = self._result_of(after._replace(offline=offline))
         return loss.is_harmless
 
-    def after_moves(self, cluster: Cluster) -> SpareCapacity:
-        """Return the spare capacity of a cluster that only differs in its VMs. It shares what is known of the nodes."""
-        moved = SpareCapacity(cluster)
+    def after_moves(self, cluster: Cluster, nodes: Collection[NodeId] | None = None) -> SpareCapacity:
+        """Return the spare capacity of a cluster that only differs in its VMs. It shares what is known of the nodes.
+
+        `nodes`: the only ones whose VMs differ, if that is known.
+        """
+        known_room = {}
+        if nodes is not None:
+            known_room = {node: room for node, room in self._room_by_node.items() if node not in nodes}
+        moved = SpareCapacity(cluster, known_room=known_room)
         moved._masks = self._masks
         moved._has_space_for_all = self._has_space_for_all
         return moved
@@ -442,7 +451,7 @@ class SpareCapacity:
         """Return the VMs that the other nodes restart if this one fails."""
         return _running(self.cluster, self.cluster.vms_on(node))
 
-    def _room_on(self, node: NodeId) -> tuple[int, int, int]:
+    def _room_on(self, node: NodeId) -> _Room:
         """Return the memory, the virtual processors and the number of VMs that a node can still take."""
         cluster = self.cluster
         vcpus = min_vcpus(cluster, cluster.nodes[node]) - cluster.vcpus_on(node)

@@ -28,6 +28,8 @@ _Hours = NDArray[np.float64]
 """The last axis has a value for each hour."""
 _CPU, _MEMORY = 0, 1
 _CACHED_CURVES_PER_VM = 6
+_SURE_SHARE = 1.0 - 1e-9
+"""A load below this share of a capacity stays below it, however its sum is rounded."""
 _WEEK_SECONDS = WEEK_HOURS * HOUR_SECONDS
 
 
@@ -132,16 +134,29 @@ class UsualPeak:
 
     def shortage_of_any(self, count: int) -> tuple[tuple[NodeId, ...], Reason] | None:
         """Return `count` nodes whose loss leaves a shortage, and that shortage. Only the largest nodes are tried."""
+        for lost in self._find_largest(count):
+            if shortage := self.shortage(lost):
+                return lost, shortage
+        return None
+
+    def measure_headroom(self) -> _Hours:
+        """Return how much more VMs may want, on whichever nodes, before `shortage_of_any` finds one node."""
+        headrooms = []
+        for lost in self._find_largest(1):
+            wanted, capacity = self.pooled(lost)
+            headrooms.append(_SURE_SHARE * capacity[:, np.newaxis] - wanted)
+        least: _Hours = np.min(headrooms, axis=0)
+        return least
+
+    def _find_largest(self, count: int) -> list[tuple[NodeId, ...]]:
+        """Return the `count` nodes with the most processors, and those with the most memory if they are others."""
         up = [node.id for node in self._cluster.up_nodes]
         largest = []
         for resource in (_CPU, _MEMORY):
             sizes = {node: self._capacity[row, resource] for row, node in enumerate(self._hosts)}
             by_size = sorted(up, key=lambda node: -sizes.get(node, 0.0))
             largest.append(tuple(sorted(by_size[:count])))
-        for lost in dict.fromkeys(largest):
-            if shortage := self.shortage(lost):
-                return lost, shortage
-        return None
+        return list(dict.fromkeys(largest))
 
     def overload_at_most(self, lost: Collection[NodeId]) -> float:
         """Return how busy another node gets if it has to take all VMs of these."""

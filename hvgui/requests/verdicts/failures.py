@@ -99,7 +99,7 @@ class FailureVerdicts:
 
     def after_change(self, cluster: Cluster, nodes: Collection[NodeId]) -> FailureVerdicts:
         """Return the verdicts for a copy of `cluster` that only differs in the running VMs of these nodes."""
-        changed = FailureVerdicts(cluster, spare=self.spare.after_moves(cluster))
+        changed = FailureVerdicts(cluster, spare=self.spare.after_moves(cluster, nodes))
         changed.peak = self.peak.after_change(cluster, nodes)
         changed.is_unsettled = self.is_unsettled
         return changed

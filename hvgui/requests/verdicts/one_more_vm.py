@@ -7,9 +7,11 @@ target and failing node would take too long, so sums first filter out the failur
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from functools import cached_property
 
 import numpy as np
 from msgspec.structs import replace
+from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
@@ -104,8 +106,7 @@ class NMinus1Check:
         slots = [free / largest[:, np.newaxis] for free, largest in resources]
         pieces = np.floor(np.min(slots, axis=0))
         is_sure = (pieces * self._able).sum(axis=1) >= self._counts
-        # Moving a clustered VM doesn't change what all of them want together.
-        shortage = None if leaves and vm.highly_available else after.peak.shortage_of_any(1)
+        shortage = after.peak.shortage_of_any(1) if self._may_cause_shortage(vm, leaves=leaves) else None
         doubtful = list(shortage[0]) if shortage else []
         for row, node in enumerate(up):
             needs, able = self._needs[row]
@@ -118,6 +119,16 @@ class NMinus1Check:
             if not fits:
                 doubtful.append(node)
         return [node for node in dict.fromkeys(doubtful) if self._before[node].value.answer != "no"]
+
+    def _may_cause_shortage(self, vm: VirtualMachine, *, leaves: bool) -> bool:
+        """Return whether the loads have to be added up again with the VM, which takes long."""
+        if leaves and vm.highly_available:
+            return False  # Moving a clustered VM doesn't change what all of them want together.
+        return bool((self._present.peak.wanted((vm,)) > self._headroom).any())
+
+    @cached_property
+    def _headroom(self) -> NDArray[np.float64]:
+        return self._present.peak.measure_headroom()
 
     def _verdicts_with_vm(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> FailureVerdicts:
         after = self._present.cluster.fork()

@@ -18,7 +18,9 @@ from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
+from tests.harness.clusters.small_cluster import small_record
 from tests.harness.engine.engine_world import NODE2, VM, guest, lab_record
+from tests.harness.engine.memory_labs import TODAY, dynamic_guest
 
 RECEIVED, NO_SUCH_VM = ("node_received_bytes_per_second", NODE2), ("vm_memory_bytes", 99)
 MIGRATION = LiveMigrate(VM, NODE2)
@@ -69,3 +71,15 @@ def test_later_requests_are_made_when_the_first_ones_are_complete():
     assert found.duration_seconds == pytest.approx(timings.shutdown_seconds + timings.boot_seconds, abs=2)
     assert found.values[memory][[0, -1]].tolist() == [2 * GIB, 3 * GIB]
     assert preview(world, PreviewQuestion((), (memory,), then=(StartVm(VM),))).refusals
+
+
+def test_preview_of_memory_has_the_values_of_whole_samples_without_taking_any(monkeypatch):
+    world = new_world(small_record((dynamic_guest(0, 500, noise=0.03, owner=1),), 2, TODAY))
+    of_vm = ("vm_memory_bytes", "vm_memory_demand_bytes", "vm_memory_balloon_bytes", "vm_owner_node")
+    metrics = (("node_memory_bytes", 1), *((name, 0) for name in of_vm))
+    monkeypatch.delattr("hvgui.lab.forecasts.preview.metrics_sample")
+    found = preview(world.fork(), PreviewQuestion((), metrics, min_seconds=10))
+    run.advance_to(world, round(found.seconds[-1] * 1e9), Recorder())
+    sample = metrics_sample(world)
+    for name, row in metrics:
+        assert found.values[name, row][-1] == getattr(sample, name)[row] > 0, name

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest import mock
 
 import numpy as np
 import pytest
@@ -359,6 +360,15 @@ def test_moves_share_what_is_known_of_the_nodes() -> None:
     moved = spare.after_moves(cluster_of(vm_on(NODE2)))
     assert (spare.placement(NODE1), moved.placement(NODE1), moved.placement(NODE2)) == ({0: NODE2}, {}, {0: NODE1})
     assert moved.without((NODE2,)).answer == "yes"
+
+
+def test_room_is_only_read_again_on_the_nodes_of_a_move() -> None:
+    spare = SpareCapacity(cluster_of(vm_on(NODE1), nodes=4))
+    after = cluster_of(vm_on(NODE2), nodes=4)
+    with mock.patch.object(n_minus_1, "min_vcpus", wraps=n_minus_1.min_vcpus) as reading:
+        moved = spare.after_moves(after, (NODE1, NODE2))
+    assert reading.call_count == 2
+    assert moved.room.tolist() == SpareCapacity(after).room.tolist()
 
 
 def test_pairs_are_in_doubt_unless_their_vms_surely_fit_on_the_others() -> None:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest import mock
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
@@ -17,7 +19,8 @@ from hvgui.engine.physics.guest_load import Curves, Use
 from hvgui.lab.maintenance.fault_tolerance import tolerance
 from hvgui.lab.what_if.trial import remaining_capacity
 from hvgui.requests.failover_rules.reason_text import reason_clause
-from hvgui.requests.failover_rules.usual_peak import hourly
+from hvgui.requests.failover_rules.usual_peak import UsualPeak, hourly
+from hvgui.requests.verdicts import one_more_vm
 from hvgui.requests.verdicts.assessment import assess
 from tests.harness.clusters.small_cluster import small_record
 from tests.harness.inventories.measured_inventories import SATURDAY_22, imported, inventory, on_saturday_night, vm, week
@@ -134,3 +137,13 @@ def test_room_for_more_vms_ends_where_the_peak_no_longer_fits(tmp_path) -> None:
 def test_made_up_peak_has_no_weekday() -> None:
     reason = Reason(ReasonCode.PROCESSORS_SHORT, share=1.2, peak_ns=5 * 3600 * NANOSECONDS)
     assert "at the usual peak (5 h after the lab's start)" in reason_clause(Cluster(small_record(())), reason)
+
+
+@pytest.mark.parametrize(("vcpus", "is_short"), [(31, False), (33, True)])
+def test_loads_are_only_added_again_for_a_vm_beyond_the_headroom(tmp_path, monkeypatch, vcpus, is_short) -> None:
+    monkeypatch.setattr(one_more_vm, "_MAX_VMS_UNFILTERED", 0)
+    cluster = cluster_with(tmp_path, on_saturday_night(40, 10), on_saturday_night(40, 10))
+    new = replace(cluster.vms[0], name="New", vcpus=vcpus)
+    with mock.patch.object(UsualPeak, "shortage_of_any", autospec=True, side_effect=UsualPeak.shortage_of_any) as spy:
+        lost = one_more_vm.NMinus1Check(cluster).lost_by(new, 1, leaves=False)
+    assert bool(lost) == spy.called == is_short

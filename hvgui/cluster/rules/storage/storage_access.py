@@ -32,7 +32,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster, LinkKey, remembered
+from hvgui.cluster.cluster import Cluster, LinkKey, remembered, remembered_until
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
@@ -146,11 +146,13 @@ def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:
 
 def luns_lost_with(cluster: Cluster, nodes: Collection[NodeId]) -> list[LunId]:
     """Return what these nodes serve to others: their shares, and volumes whose last paths to the SAN are theirs."""
-    luns = [volume.lun for volume in shares_on(cluster, nodes)]
     is_any_left = any(node.is_up and node.id not in nodes for node in cluster.nodes.values())
+    if is_any_left and _are_all_volumes_open(cluster):
+        return []  # nearly always
+    luns = [volume.lun for volume in shares_on(cluster, nodes)]
     for volume in cluster.volumes.values():
         if is_any_left and is_open_to_all(cluster, volume):
-            continue  # nearly always
+            continue
         if volume.share or any(node not in nodes for node in _connected_to(cluster, volume)):
             continue
         is_online = next(_connected_to(cluster, volume), None) is not None
@@ -158,6 +160,11 @@ def luns_lost_with(cluster: Cluster, nodes: Collection[NodeId]) -> list[LunId]:
         if is_online and any(user not in nodes for user in users):
             luns.append(volume.lun)
     return luns
+
+
+@remembered_until("access_changes")
+def _are_all_volumes_open(cluster: Cluster) -> bool:
+    return all(is_open_to_all(cluster, volume) for volume in cluster.volumes.values())
 
 
 def may_lose_storage_with(cluster: Cluster, node_count: int) -> bool:
