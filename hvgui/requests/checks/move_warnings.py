@@ -88,6 +88,7 @@ def single_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> It
     if cluster.gaps.is_recorded:
         yield from later_start_problems(cluster, (vm,))
         yield from assumed_switch_warnings(cluster, vm, to)
+        yield from _unread_disks_problems(cluster, (vm,), (to,))
 
 
 def live_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
@@ -97,9 +98,17 @@ def live_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iter
     yield from workgroup_problems(cluster, (vm.owner, to))
     yield from route_warnings(cluster, vm, to)
     yield from single_move_problems(cluster, vm, to)
+
+
+def _unread_disks_problems(
+    cluster: Cluster, vms: Iterable[VirtualMachine], targets: Sequence[NodeId]
+) -> Iterator[Problem]:
+    """Warn once of the VMs whose empty list of disks may be unread."""
     # A VM of a node that wasn't read has no disks either, and is told of that node.
-    if not vm.disks and not source_of(cluster, Input.VM_MEMORY, vm).is_stand_in:
-        yield from unread_disks_warnings(cluster, vm, f"whether {node_name(cluster, to)} can reach them", "no-path")
+    diskless = [vm for vm in vms if not vm.disks and not source_of(cluster, Input.VM_MEMORY, vm).is_stand_in]
+    if diskless:
+        who = node_name(cluster, targets[0]) if len(targets) == 1 else "the other nodes"
+        yield from unread_disks_warnings(cluster, diskless, f"whether {who} can reach them", "no-path")
 
 
 def mass_move_problems(
@@ -116,8 +125,9 @@ def mass_move_problems(
     yield from mass_route_warnings(cluster, vms, targets)
     other_targets = (target for target in targets if target != vms[0].owner)
     # Each kind of warning is only given for the first move that has it.
-    network_warnings = (problem for to in other_targets for problem in network_problems(cluster, vms[0], to, None))
-    yield from islice((problem for problem in network_warnings if problem.code == "faster-network"), 1)
+    network_warnings = [problem for to in other_targets for problem in network_problems(cluster, vms[0], to, None)]
+    for code in ("slow-network", "faster-network"):
+        yield from islice((problem for problem in network_warnings if problem.code == code), 1)
     narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
     for vm, target in islice(narrow, 1):
         for problem in numa_problems(cluster, vm, target):
@@ -125,6 +135,9 @@ def mass_move_problems(
     yield from later_start_problems(cluster, vms)
     yield from stop_warnings(cluster, list(stops_of_moves(cluster, vms)))
     yield from assumed_target_problems(cluster, vms, targets)
+    # A failed query reaches these jobs by itself, and with its cause.
+    unexplained = (vm for vm in vms if not vm.disks and not source_of(cluster, Topic.VM_DISKS, vm).has_failed)
+    yield from _unread_disks_problems(cluster, unexplained, targets)
 
 
 def stops_of_moves(cluster: Cluster, vms: Sequence[VirtualMachine]) -> Iterator[tuple[VirtualMachine, StopAction]]:

@@ -22,6 +22,7 @@ from hvgui.cluster.rules.storage.volume_space import (
     reserved_bytes,
     room_limit,
 )
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.core.lack_of_room import LackOfSpace
 from hvgui.requests.core.needs import gap_of_vm, unread_warning
@@ -124,13 +125,15 @@ def unread_file_size_warnings(cluster: Cluster, vm: VirtualMachine, work: str) -
 
 
 def unread_disks_warnings(
-    cluster: Cluster, vm: VirtualMachine, question: str, cause: str, code: str = NOT_READ
+    cluster: Cluster, vms: Iterable[VirtualMachine], question: str, cause: str, code: str = NOT_READ
 ) -> Iterator[Problem]:
-    """Warn of a VM that was imported without any disk. `question` follows `it isn't known`."""
-    if source_of(cluster, RecordFact.DISK_LIST, vm).is_guess:
-        text = f"No disks of {vm.name} were read, so it isn't known {question}."
-        remedy = f"If it has any, read the {cluster.noun} again."
-        yield unread_warning(text, remedy, gap_of_vm(Topic.VM_DISKS, vm), code=code, cause=cause)
+    """Warn once of the VMs that were imported without any disk. `question` follows `it isn't known`."""
+    unread = tuple(vm for vm in vms if source_of(cluster, RecordFact.DISK_LIST, vm).is_guess)
+    if unread:
+        text = f"No disks of {list_names([vm.name for vm in unread])} were read, so it isn't known {question}."
+        remedy = f"If {plural(len(unread), 'it has', 'they have')} any, read the {cluster.noun} again."
+        gap = FactGap(Topic.VM_DISKS, GapCause.MISSING, vms=tuple(vm.id for vm in unread))
+        yield unread_warning(text, remedy, gap, code=code, cause=cause)
 
 
 def reserve_warnings(cluster: Cluster, place: StoragePlace, needed_bytes: int) -> Iterator[Problem]:

@@ -119,7 +119,7 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
             problems += _format_problems(plan)
         problems += heartbeat_warnings(vm, "it doesn't see a disk that is added while it runs")
         problems += protection_problems(plan, replicates=self.replicate)
-        problems += unread_disks_warnings(cluster, vm, "which locations and drive letters are free", "place-taken")
+        problems += unread_disks_warnings(cluster, (vm,), "which locations and drive letters are free", "place-taken")
         return tuple(dict.fromkeys(problems))
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
