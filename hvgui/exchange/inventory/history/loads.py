@@ -45,6 +45,8 @@ OLD_MEANING = "written by hvgui from a simulated cluster"
 """The `collector` of inventories in which CPUUsage is a share of the VM's own processors: those of hvgui up to 0.3."""
 DISAGREEMENT = 0.05
 """By this share of its processors, a host's load may differ from the sum of its VMs, since it has work of its own."""
+_MIN_OWN_LOAD = 0.025
+"""A smaller measured rest is about the 2 % that the lab already keeps from the guests, and would count twice."""
 _LEAST_CPU = 0.001
 _LEAST_DEMAND = 0.05
 _LEAST_IOPS = 0.1
@@ -320,10 +322,12 @@ def _divide_sample(node: Node, guests: Sequence[_GuestLoads], measured: Measurem
         return np.array([node.own_load_processors])
     host = min(1.0, percent / 100.0)
     vms_share = _busy_processors(guests).item() / node.processor.logical
-    if abs(host - vms_share) <= DISAGREEMENT:
-        return np.zeros(1)
     total = np.array([host * node.processor.logical])
     unmeasured = [guest for guest in guests if guest.cpu.origin.source is not Source.MEASURED]
+    # Without counters, a small difference may well be the error of the VMs' own figures.
+    tolerance = DISAGREEMENT if unmeasured else _MIN_OWN_LOAD
+    if abs(host - vms_share) <= tolerance:
+        return np.zeros(1)
     _scale_unmeasured(unmeasured, guests, total)
     # A VM with history doesn't keep the load that it had during the sample.
     if any(guest.cpu_of_week() is None for guest in unmeasured):

@@ -69,6 +69,11 @@ def test_only_the_vm_without_counters_is_scaled(percent, scaled, own, tmp_path) 
     assert record.nodes[0].own_load_share == pytest.approx(own)
 
 
+@pytest.mark.parametrize(("percent", "own"), [(9, 0.04), (7, 0), (1, 0)])
+def test_small_measured_rest_counts_unless_the_lab_has_it_as_overhead(percent, own, tmp_path) -> None:
+    assert busy_host(tmp_path, percent=percent).nodes[0].own_load_share == pytest.approx(own)
+
+
 def test_history_of_the_host_gives_no_own_load_to_a_sampled_vm(tmp_path) -> None:
     record = busy_host(tmp_path, history=[week("ClusterNode.Cpu.Usage", "N1", lambda _: 30)])
     assert (record.vms[0].load.cpu.usual, record.nodes[0].own_load_share) == (0.4, 0.25)
