@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
+from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.values.error_table import ERROR_TABLE
 from hvgui.exchange.recording.step_records import FoundProblem, RecheckState
 from hvgui.real_cluster.steps.explanation import ENDANGERS_DATA
@@ -16,6 +18,7 @@ from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.core.problems import BLIND_SPOT, Problem, Severity, leaves_answer_gray
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.request_warnings import warnings_on
+from hvgui.requests.findings.vm_files import damaged_chain
 
 _LEFTOVERS = frozenset({"name-taken", "id-taken", "file-exists", "folder-in-use", "place-taken"})
 """The guards have excluded these just before the command, so the half-done step has caused them by itself."""
@@ -49,7 +52,8 @@ def repeat_checks(
         codes = _codes_of(problem)
         if leaves_answer_gray(problem) or _ECHOES.intersection(codes):
             continue
-        found = FoundProblem(codes, problem.message, problem.remedy if _WITH_SAFE_REMEDY.intersection(codes) else "")
+        remedy = problem.remedy if _WITH_SAFE_REMEDY.intersection(codes) else ""
+        found = FoundProblem((*codes, *_find_absences(cluster, problem)), problem.message, remedy)
         if problem.severity is Severity.BLOCKER or codes not in accepted_codes:
             new_problems.append(found)
         elif _FAULTS.intersection(codes):
@@ -64,6 +68,27 @@ def _find_dangers_to_data(request: Request, cluster: Cluster) -> list[Problem]:
         return []
     warnings = warnings_on(cluster, [Effect(RequestAction.START, [vm], [vm.owner])])
     return [warning for warning in warnings if warning.cause in ENDANGERS_DATA]
+
+
+def _find_absences(cluster: Cluster, problem: Problem) -> Iterator[str]:
+    """Yield codes for what the warning on a chain shows to be missing. A file that is damaged confirms no absence."""
+    if problem.cause != "chain-broken":
+        return
+    for vm in cluster.vms.values():
+        finding = damaged_chain(vm, is_for_warning=True)
+        if finding is not None and problem.message.startswith(finding.sentence):
+            if any(file.exists is False for file in vm.protection.unopened_files):
+                yield "missing-disk"
+            if _lacks_parent(vm):
+                yield "missing-parent"
+
+
+def _lacks_parent(vm: VirtualMachine) -> bool:
+    files = vm.protection.unopened_files
+    if not files:
+        return any(chain.missing_path for chain in vm.protection.chains)
+    attached_paths = {real_path(vm, disk).casefold() for disk in vm.disks}
+    return any(file.exists is False and file.path.casefold() not in attached_paths for file in files)
 
 
 def _codes_of(problem: Problem) -> tuple[str, ...]:

@@ -7,7 +7,7 @@ import re
 import pytest
 
 from hvgui.cluster.values.error_rows import CausePlace, FailedOperation, FailureCause, FileTrouble, PathKind
-from hvgui.cluster.values.error_table import ERROR_TABLE
+from hvgui.cluster.values.error_table import CSV_AUTO_PAUSE, ERROR_TABLE, NO_LOGON_RIGHT, RPC_UNAVAILABLE
 from hvgui.cluster.values.windows_errors import (
     cause_place,
     codes_in_text,
@@ -75,11 +75,32 @@ def test_each_cause_has_a_cure_and_none_is_dangerous() -> None:
         assert not re.search(_DANGEROUS, row.cure, re.IGNORECASE)
 
 
-@pytest.mark.parametrize(
-    ("reason", "cause"), [("denied", FailureCause.DENIED), ("untrusted", FailureCause.NOT_TRUSTED)]
-)
-def test_collector_which_runs_without_hvgui_agrees_with_the_table(reason: str, cause: FailureCause) -> None:
+def codes_in_script(text: str) -> set[int]:
+    return {int(code, 16) for code in re.findall(r"['|x]([8c]0[0-9a-f]{6})\b", text, re.IGNORECASE)}
+
+
+def codes_of_trouble(trouble: FileTrouble) -> set[int]:
+    return {code for row in ERROR_TABLE if row.file is trouble for code in row.meanings}
+
+
+def test_scripts_which_run_without_hvgui_agree_with_the_table() -> None:
     script = shipped_file("collector/Collect-HvguiInventory.ps1").read_text(encoding="utf-8")
-    function = script.partition("function Get-Reason {")[2].partition("\n}")[0]
-    conditions = "".join(re.findall(rf"(.*)\n\s*return '{reason}'", function))
-    assert {int(code, 16) for code in re.findall(r"'(8\w{7})'", conditions)} == set(codes_with_cause(cause))
+    codes_by_place = {
+        r".*\n +return 'denied'": set(codes_with_cause(FailureCause.DENIED)),
+        r".*\n +return 'untrusted'": set(codes_with_cause(FailureCause.NOT_TRUSTED)),
+        r".*\n +return 'unreachable'": {RPC_UNAVAILABLE},
+        # Of the codes for an unknown name, only this one is WinRM's.
+        r".*\n +return 'remoting'": {*codes_with_cause(FailureCause.NO_CONNECTION), 0x803381B9},
+        r".*'ObjectInUse'.*": codes_of_trouble(FileTrouble.IN_USE),
+        r".*'ObjectNotFound'.*": codes_of_trouble(FileTrouble.ABSENT),
+        r".*\n +\$entry\['Code'\]": {CSV_AUTO_PAUSE, NO_LOGON_RIGHT},
+        # These only select the events of a half-failed checkpoint, and hvgui never gets them.
+        r".*-eq 3216.*": {0x80048102, 0x800703EE},
+    }
+    for place, codes in codes_by_place.items():
+        lines = re.compile(f"^{place}", re.MULTILINE)
+        assert codes_in_script("".join(lines.findall(script))) == codes, place
+        script = lines.sub("", script)
+    assert not codes_in_script(script)
+    watcher = shipped_file("collector/Watch-HvguiCluster.ps1").read_text(encoding="utf-8")
+    assert codes_in_script(watcher) == set(codes_with_cause(FailureCause.NO_COLUMN))

@@ -11,8 +11,10 @@ from hvgui.cluster.records.gaps import GapCause, RecordFact, Topic
 from hvgui.cluster.results.verdict import Failure
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy, open_gaps
+from hvgui.cluster.values.error_table import ERROR_TABLE
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.real_cluster.steps.repeated_checks import repeat_checks
 from hvgui.requests.findings.vm_files import damaged_chain
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.vms.create_and_delete import DeleteVm
@@ -122,3 +124,18 @@ def test_missing_file_only_concerns_the_failure_of_its_own_node(tmp_path) -> Non
     for node, is_doubted in ((0, True), (1, False)):
         topics = {gap.topic for gap in verdicts.doubts_on(Failure((node,)))}
         assert (Topic.MISSING_PARENTS in topics) is is_doubted
+
+
+@pytest.mark.parametrize(
+    ("problem", "causes"),
+    [
+        ({"exists": False, "where": f"N1: {CHILD}"}, {"missing-file"}),
+        ({"exists": False}, {"missing-file", "missing-parent"}),
+        ({"errorCodes": ["0x80070570"]}, set()),
+    ],
+)
+def test_only_an_absent_file_confirms_that_a_step_failed_for_lack_of_it(problem, causes, tmp_path) -> None:
+    cluster = failing(tmp_path, {"errorId": "InvalidParameter", **problem})
+    _, problems = repeat_checks(DeleteSnapshot(0, 1), cluster, ())
+    (codes,) = (found.codes for found in problems if "chain-broken" in found.codes)
+    assert {row.key for row in ERROR_TABLE if row.is_confirmed_by(codes)} == causes
