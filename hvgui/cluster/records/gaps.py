@@ -377,6 +377,8 @@ class EndangeredJob(enum.Enum):
     MERGE = "merge"
     CHANGE_DISKS = "change disks"
     EXPORT = "export"
+    ADD_DISK = "add disk"
+    """It opens none of the other disks, so its success says nothing about a change of those."""
 
 
 class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -402,6 +404,8 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """For a VM's logged error: the ID of its event. 0: a version before 0.11 has found it."""
     spared_jobs: tuple[EndangeredJob, ...] = ()
     """The jobs that a VM's logged error doesn't endanger, mostly because they have worked since."""
+    words: str = ""
+    """For a VM's logged error: Windows' own text. It's only shown."""
 
 
 class Check(enum.Enum):

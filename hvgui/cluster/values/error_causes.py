@@ -66,4 +66,9 @@ def describe_cause(row: ErrorRow, *, is_confirmed: bool = False) -> str:
     """Return a row's cause. It's only likely, and has alternatives, until a fact confirms it."""
     if is_confirmed:
         return f"That confirms the cause: {row.cause}."
-    return f"The likely cause is that {row.cause}. {row.other_causes}".rstrip()
+    return f"{describe_first_cause(row)} {row.other_causes}".rstrip()
+
+
+def describe_first_cause(row: ErrorRow) -> str:
+    """Return a row's likely cause without its alternatives, for which a job's answer has no room."""
+    return f"The likely cause is that {row.cause}."

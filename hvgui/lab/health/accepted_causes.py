@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.capacity import AcceptedCauses, CapacityQuestion
 from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.rules.health.error_keys import find_accepted_note
 from hvgui.lab.health.check import findings_of
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.findings.parts import CRITICAL, vms_of
@@ -27,7 +28,7 @@ def with_accepted_causes(
     for finding in findings_of(evidence):
         if finding.urgency is not Urgency.ON_FAILURE:
             continue
-        if cluster.accepted_risks.covers(finding.key, finding.severity.value):
+        if find_accepted_note(cluster, finding.key, finding.severity.value) is not None:
             accepted.append(finding)
         elif finding.severity is CRITICAL:
             still_open.append(finding)

@@ -154,7 +154,8 @@ class _AccountBuilder:
     def _faults_in(self, week: WhatHappened, present: ClusterRecord) -> tuple[ReportedFault, ...]:
         if not week.has_failures and not week.unplaced:
             return ()  # That is usual, and spares indexing the cluster.
-        return faults_in(week, Cluster(present), zero_ms=self._account.watch.zero_ms, now_ns=week.ended_ns)
+        zero_ms = self._account.watch.zero_ms
+        return faults_in(week, Cluster(present), zero_ms=zero_ms, now_ns=week.ended_ns, steps=self._account.steps)
 
     def _read_recording(self) -> None:
         path = self._unread_recording

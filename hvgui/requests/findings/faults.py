@@ -17,7 +17,7 @@ from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, severity_of_fault, still_applies
 from hvgui.cluster.rules.health.check import JOB_OF_ACTION, FaultRule, FindingScope, volume_of
 from hvgui.cluster.rules.health.error_keys import build_error_key, is_dismissed
-from hvgui.cluster.rules.health.logged_causes import find_common_cause, name_error
+from hvgui.cluster.rules.health.logged_causes import find_common_cause, name_error, quote_windows
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.storage.node_drives import with_present_drives
 from hvgui.cluster.values.ids import VmId
@@ -33,7 +33,12 @@ _SYSTEM_DRIVE = CHECK_OF_KIND[BadState.SYSTEM_DRIVE_FULL.finding_kind]
 def open_fault_findings(cluster: Cluster, *, are_grouped: bool) -> Iterator[HealthFinding]:
     """Yield the findings that faults share, or those of single faults. Health lists them in different places."""
     kinds = {kind for kind, rule in RULE_OF_STATE.items() if (rule.each is not FindingScope.FAULT) == are_grouped}
-    return findings_on(cluster, (fault for fault in open_faults(cluster) if fault.kind in kinds))
+    for cause in _by_cause(cluster, (fault for fault in open_faults(cluster) if fault.kind in kinds)):
+        finding = _finding(cluster, cause)
+        # Only Health quotes Windows: warnings reach problem reports, where the names in its words couldn't be replaced.
+        if quote := quote_windows(cause):
+            finding = replace(finding, consequence=f"{finding.consequence} {quote}")
+        yield finding
 
 
 def findings_on(cluster: Cluster, faults: Iterable[ReportedFault]) -> Iterator[HealthFinding]:

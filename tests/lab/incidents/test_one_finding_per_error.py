@@ -20,6 +20,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.lab.health.check import first_look
@@ -58,17 +59,17 @@ class Rowan:
         self.inventory = json.loads((INVENTORIES / "rowan-sound.json").read_bytes())
         self.vms = {vm["Name"]: vm for vm in self.inventory["vms"]}
 
-    def log(self, hours: float, name: str, number: int, *fields: str, level: int = 2) -> Rowan:
+    def log(self, hours: float, name: str, number: int, *fields: str, level: int = 2, words: str = "") -> Rowan:
         vm = self.vms[name]
         provider, log = EventProvider.VMMS, WindowsLog.VMMS
-        if number in (18500, 18518):
+        if number in (18500, 18518, 18590):
             provider, log = EventProvider.WORKER, WindowsLog.WORKER
         for excerpt in self.inventory["incidentLogs"]:
             if (excerpt["ComputerName"], excerpt["LogName"]) == (vm["ComputerName"], log.value):
                 excerpt["LastRecordId"] += 1
                 event = {"RecordId": excerpt["LastRecordId"], "TimeCreated": ago(hours), "Level": level, "Id": number}
                 event |= {"ProviderName": str(provider), "Properties": [name, vm["Id"], *fields]}
-                excerpt["Events"].append(event)
+                excerpt["Events"].append(event | {"Message": words})
         return self
 
     def move(self, hours: float, name: str, *, arrives: bool = True) -> Rowan:
@@ -130,7 +131,7 @@ def test_each_code_has_one_finding_that_names_its_vms(number: int, kind: str) ->
         (23, 9999, IN_USE, FILE_JOBS - {"checkpoint"}),  # The VM was backed up since.
         (25, 9999, IN_USE, set()),
         (2, 9999, "0x80004005", set()),
-        (2, 18350, "0x80070050", {"export"}),
+        (2, 9999, "0x80070050", {"export"}),
         (50, 15130, IN_USE, {"start"}),
     ],
 )
@@ -235,5 +236,45 @@ def test_known_fault_is_amber_although_its_effect_is_unknown() -> None:
 
 
 def test_failed_export_and_error_about_a_file_have_their_causes() -> None:
-    cluster = Rowan().log(5, "LEARN", 18350, "0x80070050").log(3, "WIFI", 9999, IN_USE).read()
+    cluster = Rowan().log(5, "LEARN", 9999, "0x80070050").log(3, "WIFI", 9999, IN_USE).read()
     assert [fault.cause_key for fault in cluster.gaps.faults] == ["name-taken", "file-in-use"]
+
+
+def test_guest_crash_stays_accepted_under_its_former_key_but_no_other_does() -> None:
+    for name, hours, note in (("LEARN", 7, "Known."), ("LEARN", 3, None), ("WIFI", 7, None)):
+        rowan = Rowan()
+        for crash in sorted([(5, "LEARN"), (hours, name)], reverse=True):
+            rowan.log(*crash, 18590, "0xD1")
+        cluster = rowan.read()
+        cluster.put(AcceptedRisks((AcceptedRisk("vm-errors:learn 20261215-0410", "Known.", "warning"),)))
+        assert [finding.accepted for finding in first_look(cluster).findings] == [note]
+
+
+@pytest.mark.parametrize("number", [9999, 21024])
+def test_health_quotes_windows_but_a_warning_is_short_and_does_not(number: int, tmp_path: Path) -> None:
+    words = "{Geheim}.vhdx ist belegt."
+    cluster = Rowan().log(5, "LEARN", number, IN_USE, words=words).read()
+    (finding,) = first_look(cluster).findings
+    (warning,) = warnings_on(cluster, DrainNode(NodeId(0)).effects(cluster))
+    assert (words in finding.consequence, words in str(warning)) == (True, False)
+    assert len(str(warning)) < 280
+    path = tmp_path / "exported.json"
+    path.write_text(json.dumps(inventory_of(cluster.record())), encoding="utf-8")
+    assert read_inventory(path).record.gaps.faults == cluster.gaps.faults
+    assert "Geheim" not in str(anonymize_inventory(path)[0])
+
+
+def test_replications_with_one_cause_share_a_finding_and_their_accepted_risks() -> None:
+    rowan = Rowan()
+    for name in ("LEARN", "PAYROLL"):
+        rowan.vms[name]["ReplicationHealth"] = "Critical"
+    cluster = rowan.read()
+    cluster.put(AcceptedRisks((AcceptedRisk("replication:learn"),)))
+    (finding,) = first_look(cluster).open_findings
+    assert len(finding.vms) == 2
+    cluster.put(AcceptedRisks((AcceptedRisk("replication:learn"), AcceptedRisk("replication:payroll"))))
+    assert not list_findings(cluster)
+    rowan.vms["LEARN"]["ReplicationState"] = "Suspended"
+    apart = rowan.read()
+    apart.put(accept(finding, "").risks_after(AcceptedRisks()))
+    assert [single.is_accepted for single in first_look(apart).findings] == [True, True]

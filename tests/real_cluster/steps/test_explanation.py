@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import BadState, EndangeredJob
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.rating import Rating
@@ -23,6 +24,7 @@ from hvgui.exchange.recording.step_records import (
     StepEnd,
     StepGoal,
 )
+from hvgui.real_cluster.following.followed_incidents import FollowedIncidents
 from hvgui.real_cluster.steps.repeated_checks import repeat_checks
 from hvgui.real_cluster.steps.step_list import ExecutedStep, carried_steps
 from hvgui.real_cluster.steps.step_process import ScriptResult
@@ -180,3 +182,26 @@ def test_checks_are_not_repeated_on_an_old_reading(carried, sender, monkeypatch)
     fail(carried, sender, LiveMigrate(1, 1))
     carried.read(seconds=601)
     assert carried.gate.steps[0].check.state is RecheckState.UNREAD
+
+
+@pytest.mark.parametrize(("works", "spared"), [(True, (EndangeredJob.ADD_DISK,)), (False, ())])
+def test_a_step_that_has_worked_ends_a_logged_error_for_its_own_job(carried, sender, works, spared):
+    request = carried.ready_for("add disk")
+    vm = carried.cluster.vms[request.vm]
+    now_ms = carried.simulated.now_ms
+    error = WindowsEvent(1, now_ms - 2_000, EventProvider.VMMS, 9999, (vm.name, vm.guid, "0x80070020"), level=2)
+    excerpt = LogExcerpt(carried.cluster.nodes[vm.owner].name, WindowsLog.VMMS, now_ms - 9_000, now_ms, (error,), 0)
+    step_id = carried.send(carried.prepare(request))
+    carried.source.deliver(LogReading(now_ms, (excerpt,)))
+    if works:
+        carried.simulated.apply(request)
+    carried.read(seconds=60)
+    sender.waiting[step_id](ScriptResult(ScriptEnd.FINISHED if works else ScriptEnd.ERROR))
+    carried.settle()
+    incidents = FollowedIncidents(now_ms - 9_000, None, 0)
+    with contextlib.closing(incidents):
+        for record in carried.session.past.steps():
+            incidents.on_step(record)
+        incidents.update_if_due(carried.cluster.record(), carried.session.live.logs, carried.simulated.now_ms).result()
+        incidents.pop_result()
+    assert [fault.spared_jobs for fault in incidents.faults if fault.kind is BadState.VM_ERRORS] == [spared]

@@ -28,7 +28,7 @@ JOB_OF_ACTION = {
     RequestAction.MOVE_AWAY: EndangeredJob.MIGRATE,
     RequestAction.CHECKPOINT: EndangeredJob.CHECKPOINT,
     RequestAction.REWRITE: EndangeredJob.CHANGE_DISKS,
-    RequestAction.ATTACH: EndangeredJob.CHANGE_DISKS,
+    RequestAction.ATTACH: EndangeredJob.ADD_DISK,
     RequestAction.COPY: EndangeredJob.EXPORT,
 }
 """The actions that a logged error about the files of a VM can endanger."""

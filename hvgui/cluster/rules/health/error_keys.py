@@ -3,11 +3,15 @@
 A key has the error: `merge-failed:0x80070020`. If the finding can be dismissed, the minute of its newest event follows,
 and accepting it covers the same error up to that minute. Before 0.11, such a key had a VM in place of the error, and
 the other keys were only their kind. Risks that were accepted in those forms still count.
+
+Replications that share a finding have all their VMs in its key, and each stays accepted when the group changes.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterable
+from datetime import UTC, datetime, timedelta
 
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.accepted_risks import AcceptedRisk
@@ -16,6 +20,22 @@ from hvgui.cluster.rules.health.catalogue import RULE_OF_STATE, severity_of_faul
 from hvgui.cluster.values.windows_errors import code_text, normalize_code
 
 _FORMER_KINDS = (BadState.START_ERRORS.finding_kind, BadState.VM_ERRORS.finding_kind)
+_OF_REPLICATIONS = "replication:"
+_BETWEEN_NAMES = " | "
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_MAX_UNIX_SECONDS = 10**11
+"""A damaged inventory can have any number, and dates end with the year 9999."""
+
+
+def format_key_minute(unix_seconds: int) -> str:
+    """Return a moment as keys have it, in UTC: `20260302-0800`."""
+    moment = _EPOCH + timedelta(seconds=min(unix_seconds, _MAX_UNIX_SECONDS))
+    return f"{moment:%Y%m%d-%H%M}"
+
+
+def build_replications_key(vm_names: Iterable[str]) -> str:
+    """Return the key of the finding that the replications of these VMs share."""
+    return _OF_REPLICATIONS + _BETWEEN_NAMES.join(sorted(name.casefold() for name in vm_names))
 
 
 def build_error_key(cluster: Cluster, fault: ReportedFault) -> str:
@@ -57,15 +77,38 @@ def find_earlier_risks(cluster: Cluster, key: str) -> list[AcceptedRisk]:
     """Return the risks that together cover all errors of a finding. Empty: one of its errors isn't covered."""
     if not cluster.accepted_risks.risks:
         return []
-    covering: list[AcceptedRisk] = []
-    for fault in _group_by_key(cluster).get(key, ()):
-        if fault.vm not in cluster.vms:
-            continue
-        risks = _find_risks_of_fault(cluster, fault)
-        if not risks:
-            return []
-        covering += risks
-    return list(dict.fromkeys(covering))
+    risks_by_part = _find_risks_of_parts(cluster, key)
+    if not all(risks_by_part):
+        return []
+    return list(dict.fromkeys(risk for risks in risks_by_part for risk in risks))
+
+
+def _find_risks_of_parts(cluster: Cluster, key: str) -> list[list[AcceptedRisk]]:
+    if vm_names := _list_replicated_vms(key):
+        return [_find_risks_of_replication(cluster, name) for name in vm_names]
+    if key == BadState.FAILURE_NOT_OVER.finding_kind:
+        failures = (fault for fault in cluster.gaps.faults if fault.kind is BadState.FAILURE_NOT_OVER)
+        return [_find_risks_of_failure(cluster, failure) for failure in failures]
+    faults = _group_by_key(cluster).get(key, ())
+    return [_find_risks_of_fault(cluster, fault) for fault in faults if fault.vm in cluster.vms]
+
+
+def _list_replicated_vms(key: str) -> list[str]:
+    if not key.startswith(_OF_REPLICATIONS):
+        return []
+    return key.removeprefix(_OF_REPLICATIONS).split(_BETWEEN_NAMES)
+
+
+def _find_risks_of_replication(cluster: Cluster, vm_name: str) -> list[AcceptedRisk]:
+    return [risk for risk in cluster.accepted_risks.risks if vm_name in _list_replicated_vms(risk.key)]
+
+
+def _find_risks_of_failure(cluster: Cluster, failure: ReportedFault) -> list[AcceptedRisk]:
+    """Return the risks on a failure of one VM, such as its guest's crash. Before 0.11, that was one of its errors."""
+    if not failure.amount:
+        return []
+    subjects = [f"{kind}:{failure.name.casefold()}" for kind in _FORMER_KINDS]
+    return _find_risks_since(cluster, subjects, format_key_minute(failure.amount))
 
 
 def _find_risks_of_fault(cluster: Cluster, fault: ReportedFault) -> list[AcceptedRisk]:
@@ -74,10 +117,14 @@ def _find_risks_of_fault(cluster: Cluster, fault: ReportedFault) -> list[Accepte
         return [risk for risk in risks if risk.key == fault.kind.finding_kind]
     subjects = [f"{kind}:{_name_vm(cluster, fault)}" for kind in _FORMER_KINDS]
     subjects.append(_name_cause(fault))
+    return _find_risks_since(cluster, subjects, fault.part)
+
+
+def _find_risks_since(cluster: Cluster, subjects: list[str], error_minute: str) -> list[AcceptedRisk]:
     covering = []
-    for risk in risks:
+    for risk in cluster.accepted_risks.risks:
         subject, _, minute = risk.key.rpartition(" ")
-        if subject in subjects and minute >= fault.part:
+        if subject in subjects and minute >= error_minute:
             covering.append(risk)
     return covering
 

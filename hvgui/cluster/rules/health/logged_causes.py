@@ -9,12 +9,13 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import ReportedFault
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.health.check import FaultRule, FindingScope, always, is_on_its_node
-from hvgui.cluster.values.error_causes import ROW_OF_KEY, UNKNOWN_CAUSE, describe_cause
+from hvgui.cluster.values.error_causes import ROW_OF_KEY, UNKNOWN_CAUSE, describe_cause, describe_first_cause
 from hvgui.cluster.values.error_rows import ErrorRow
 from hvgui.cluster.values.windows_errors import code_in_text, error_sentence, normalize_code
 
 CAUSE_ON_TARGET = "no-listener"
 """The cause of a failed migration that lies in its target, although its source logs the error."""
+_MAX_QUOTED_CHARACTERS = 300
 
 
 def find_common_cause(faults: Sequence[ReportedFault]) -> ErrorRow | None:
@@ -30,12 +31,20 @@ def describe_logged_cause(faults: Sequence[ReportedFault]) -> str:
     code, *other_codes = {normalize_code(fault.amount or code_in_text(fault.state)) for fault in faults}
     if row is not None:
         error = error_sentence(code) if code and not other_codes else ""
-        return f"{error} {describe_cause(row)}".lstrip()
+        return f"{error} {describe_first_cause(row)}".lstrip()
     if other_codes or any(fault.cause_key for fault in faults):
         return "Their errors differ, and Health has each under Details."
     if code:
         return f"{error_sentence(code)} {UNKNOWN_CAUSE}"
     return "The code of its cause wasn't read."
+
+
+def quote_windows(faults: Sequence[ReportedFault]) -> str:
+    """Return Windows' words on one of these faults, if any were read. The details have them in full."""
+    words = next((fault.words for fault in faults if fault.words), "")
+    if len(words) > _MAX_QUOTED_CHARACTERS:
+        words = f"{words[:_MAX_QUOTED_CHARACTERS].rstrip()}..."
+    return f'Windows reported: "{words}"' if words else ""
 
 
 def list_lines_with_cause(_: Cluster, fault: ReportedFault) -> list[str]:

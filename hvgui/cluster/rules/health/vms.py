@@ -24,7 +24,7 @@ from hvgui.cluster.rules.health.logged_causes import (
 from hvgui.cluster.rules.vms.vm_hardware import is_stuck, reachable_bytes
 from hvgui.cluster.values.units import format_bytes
 
-_CURE_AND_DISMISS = "{cure} Once the cause is gone, accept the finding in Health."
+_CURE_AND_DISMISS = "{cure} Once it's fixed, accept this in Health."
 _CAUSES_OF_ERRORS = (
     "chain-broken",
     "checkpoint-failed",
@@ -113,7 +113,7 @@ CHECKS = (
             dismissible_error_rule(
                 BadState.VM_ERRORS,
                 "Windows logged {error} for {who}",
-                "That was in the day before the reading, and a job can fail in the same way. {value}",
+                "A job can fail too. {value}",
                 _CURE_AND_DISMISS,
                 Urgency.SOON,
             ),

@@ -185,4 +185,5 @@ def _written_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]
             cause_key=entry.text("CauseKey"),
             event_id=entry.size("EventId") or 0,
             spared_jobs=tuple(job for job in EndangeredJob if job.value in spared_names),
+            words=entry.text("Message"),
         )

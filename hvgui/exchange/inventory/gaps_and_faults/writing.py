@@ -84,6 +84,8 @@ def _fault_entry(cluster: Cluster, fault: ReportedFault) -> Value:
         entry["CauseKey"] = fault.cause_key
     if fault.event_id:
         entry["EventId"] = fault.event_id
+    if fault.words:
+        entry["Message"] = fault.words
     if fault.spared_jobs:
         entry["SparedJobs"] = [job.value for job in fault.spared_jobs]
     return entry

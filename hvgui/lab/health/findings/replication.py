@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -11,6 +12,7 @@ from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.protection import Replication, ReplicationHealth, ReplicationRole, ReplicationState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import Urgency
+from hvgui.cluster.rules.health.error_keys import build_replications_key
 from hvgui.cluster.rules.knowledge.gaps import doubts
 from hvgui.cluster.rules.vms.protection import DAY_SECONDS, STATE_CLAUSES, age_text, is_lagging, unreplicated_disks
 from hvgui.cluster.values.names import list_names, plural
@@ -27,6 +29,7 @@ _ADVICE_IF_STOPPED: dict[ReplicationState | None, str] = {
     ReplicationState.FAILED: f"{_FIND_THE_CAUSE}, and resume it with Resume-VMReplication.",
     ReplicationState.NEEDS_RESYNC: "Run Resume-VMReplication -Resynchronize on the primary VM.",
 }
+_STOPPED_BY_HAND = (ReplicationState.NOT_STARTED, ReplicationState.FAILED_OVER, ReplicationState.PAUSED)
 
 
 def _replicated_vms(cluster: Cluster) -> list[tuple[VirtualMachine, Replication]]:
@@ -42,12 +45,13 @@ def _replicated_vms(cluster: Cluster) -> list[tuple[VirtualMachine, Replication]
 def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the VMs that are replicated, and on the replicas that wait here."""
     replicated = _replicated_vms(cluster)
-    yield from one_if_many(
+    outdated = one_if_many(
         (_outdated_replica_finding(vm, replication) for vm, replication in replicated),
         "The replicas of {vms} aren't up to date",
         "A disaster loses what has changed since. So many often have one cause, such as the link or the other site.",
         f"{_FIND_THE_CAUSE}, and resume each replication.",
     )
+    yield from _join_by_cause(cluster, outdated)
     yield from one_if_many(
         [_unreplicated_disks_finding(vm) for vm, _ in replicated if unreplicated_disks(vm)],
         "The replicas of {vms} lack disks",
@@ -56,6 +60,36 @@ def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     )
     yield from certificate_findings(cluster, cluster.vms.values())
     yield from _replica_room_findings(cluster)
+
+
+def _join_by_cause(cluster: Cluster, findings: Sequence[HealthFinding]) -> Iterator[HealthFinding]:
+    """Yield one finding for the replications that have the same trouble with the same other end."""
+    by_trouble = defaultdict(list)
+    for finding in findings:
+        vm, *other_vms = finding.vms
+        replication = cluster.vms[vm].protection.replication
+        if other_vms or replication is None or not replication.partner or replication.state in _STOPPED_BY_HAND:
+            yield finding
+        else:
+            by_trouble[replication.partner.casefold(), replication.state, finding.severity].append(finding)
+    for alike in by_trouble.values():
+        yield _join_findings(alike) if len(alike) > 1 else alike[0]
+
+
+def _join_findings(findings: Sequence[HealthFinding]) -> HealthFinding:
+    vms = tuple(finding.objects[0] for finding in findings)
+    names = [vm.name for vm in vms]
+    details = [finding.sentence for finding in findings]
+    details += dict.fromkeys(line for finding in findings for line in finding.details)
+    return replace(
+        findings[0],
+        key=build_replications_key(names),
+        title=f"The replications of {list_names(names)} aren't healthy",
+        consequence="A disaster can lose their latest changes. They have the same other end, so one cause is likely.",
+        objects=vms,
+        vms_affected=len(vms),
+        details=tuple(details),
+    )
 
 
 def _outdated_replica_texts(vm: VirtualMachine, replication: Replication, *, lags: bool) -> tuple[str, str]:

@@ -217,4 +217,4 @@ def _explain(fault: ReportedFault, clues: ErrorClues) -> ReportedFault:
     state = fault.state
     if clues.words.removesuffix(".") not in state:
         state += f' Windows reported: "{clues.words}"'
-    return replace(fault, state=state, amount=code, cause_key=row.key if row else "")
+    return replace(fault, state=state, amount=code, cause_key=row.key if row else "", words=clues.words)

@@ -26,6 +26,7 @@ from hvgui.cluster.results.incident_text import plain_title
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
 from hvgui.cluster.rules.health.catalogue import RULE_OF_STATE
 from hvgui.cluster.rules.health.check import FindingScope
+from hvgui.exchange.recording.step_records import StepRecord
 from hvgui.lab.incidents.log_faults import failed_operations
 from hvgui.lab.incidents.log_faults.named_errors import named_errors
 from hvgui.lab.incidents.log_faults.node_errors import is_harmless_stall, node_faults
@@ -34,9 +35,11 @@ from hvgui.lab.incidents.log_faults.vm_errors import vm_errors
 from hvgui.requests.findings.witness import failed_witness
 
 
-def faults_in(happened: WhatHappened, cluster: Cluster, *, zero_ms: int, now_ns: int) -> tuple[ReportedFault, ...]:
+def faults_in(
+    happened: WhatHappened, cluster: Cluster, *, zero_ms: int, now_ns: int, steps: Sequence[StepRecord] = ()
+) -> tuple[ReportedFault, ...]:
     """Return the faults of a cluster at `now_ns`. `zero_ms` is the moment 0 of its account."""
-    search = FaultSearch(happened, cluster, zero_ms, now_ns)
+    search = FaultSearch(happened, cluster, zero_ms, now_ns, steps)
     # The order matters: each search leaves out the events that an earlier one has settled.
     faults = [
         *node_faults(search),
@@ -104,7 +107,11 @@ def _unfinished_fault(search: FaultSearch, incident: IncidentAccount) -> Reporte
     fault = ReportedFault(BadState.FAILURE_NOT_OVER, state=search.sentence(incident), part=plain_title(incident))
     if not incident.parts:
         return fault
-    first = incident.parts[0]
+    first, *others = incident.parts
+    errors_ns = [event.time_ns for event in events_of(incident) if _is_error(event)]
+    if first.kind is IncidentPartKind.VM and not others and errors_ns:
+        # Its time tells whether a risk that was accepted on this VM's errors covers it.
+        fault = replace(fault, amount=search.unix_seconds(max(errors_ns)))
     return replace(fault, name=first.name, part_kind=first.kind.value)
 
 

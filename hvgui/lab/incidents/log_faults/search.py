@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from datetime import UTC, datetime
+from datetime import datetime
 from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
@@ -13,10 +13,13 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
 from hvgui.cluster.results.incident_series import IncidentSeries, series_of
 from hvgui.cluster.results.logged_events import LoggedEvent
+from hvgui.cluster.rules.health.error_keys import format_key_minute
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, WEEK_NS
 from hvgui.cluster.values.units import nanoseconds
+from hvgui.exchange.recording.step_records import StepRecord
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.lab.incidents.from_logs.wording import event_sentence
+from hvgui.lab.incidents.log_faults.done_steps import find_done_jobs_ns
 
 _COLLECTING_NS = 60 * MINUTE_NS
 """The logs of one reading aren't all read at the same moment."""
@@ -28,11 +31,14 @@ FAILED_STATES = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 class FaultSearch:
     """One search for the faults in an account."""
 
-    def __init__(self, happened: WhatHappened, cluster: Cluster, zero_ms: int, now_ns: int) -> None:
+    def __init__(
+        self, happened: WhatHappened, cluster: Cluster, zero_ms: int, now_ns: int, steps: Sequence[StepRecord]
+    ) -> None:
         self.happened = happened
         self.cluster = cluster
         self.clock = IncidentClock(cluster.calendar)
         self.failures = [incident for incident in happened.incidents if incident.is_failure]
+        self.done_jobs_ns = find_done_jobs_ns(steps, zero_ms)
         self._zero_ms = zero_ms
         self._now_ns = now_ns
         self._settled: set[int] = set()
@@ -71,8 +77,11 @@ class FaultSearch:
 
     def utc_minute(self, time_ns: int) -> str:
         """Return a moment of the account in a form that is the same in every reading: `20260302-0800`."""
-        moment = datetime.fromtimestamp(self._zero_ms / 1000 + time_ns / 1e9, UTC)
-        return f"{moment:%Y%m%d-%H%M}"
+        return format_key_minute(self.unix_seconds(time_ns))
+
+    def unix_seconds(self, time_ns: int) -> int:
+        """Return a moment of the account as the seconds since 1970."""
+        return int(self._zero_ms / 1000 + time_ns / 1e9)
 
     def time_ns(self, moment: datetime) -> int:
         """Return a moment on the clock of the account."""

@@ -27,9 +27,10 @@ from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.error_causes import choose_cause
 from hvgui.cluster.values.error_rows import FailedOperation
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.windows_errors import best_code, is_file_error, normalize_code, rank_codes
+from hvgui.cluster.values.windows_errors import best_code, find_cause, is_file_error, normalize_code, rank_codes
 from hvgui.lab.incidents.from_logs.event_schemas import OF_FAILED_ROLE, EventMeaning, form_of
 from hvgui.lab.incidents.from_logs.logged_errors import codes_of, find_clues
+from hvgui.lab.incidents.from_logs.wording import own_words
 from hvgui.lab.incidents.log_faults.causing_nodes import with_causing_node
 from hvgui.lab.incidents.log_faults.failed_operations import (
     find_clues_around,
@@ -41,12 +42,8 @@ from hvgui.lab.incidents.log_faults.search import FAILED_STATES, MAX_LINES, Faul
 
 _FAILED_STARTS = ((EventProvider.WORKER, 3112), (EventProvider.WORKER, 12030), (EventProvider.VMMS, 15130))
 _FAILED_REPLICATION = (EventProvider.VMMS, 32022)
-_JOB_OF_EVENT: dict[tuple[str, int], EndangeredJob] = {
-    (EventProvider.VMMS, 21026): EndangeredJob.MIGRATE,
-    (EventProvider.VMMS, 21125): EndangeredJob.MIGRATE,
-    (EventProvider.VMMS, 18350): EndangeredJob.EXPORT,
-}
-"""Events that endanger a job whatever their code is. No documentation confirms 21026 and 18350, so they spare none."""
+_OF_MIGRATIONS = ((EventProvider.VMMS, 21026), (EventProvider.VMMS, 21125))
+"""These endanger a migration whatever their code is. No documentation confirms 21026, so they spare no other job."""
 _OPERATION_OF_JOB = {EndangeredJob.MIGRATE: FailedOperation.MIGRATE, EndangeredJob.EXPORT: FailedOperation.EXPORT}
 _OF_OTHER_JOBS = (EventMeaning.MIGRATION_FAILED, EventMeaning.MERGE_FAILED)
 _SIGNS_OF_RUNNING = {EventMeaning.VM_STARTED, EventMeaning.VM_CONTINUED, EventMeaning.ROLE_ONLINE}
@@ -119,7 +116,7 @@ class _ErrorJudge:
         fault = replace(fault, event_id=last.number, part=self._search.utc_minute(last.time_ns))
         clues = find_clues_around(self._search, vm.id, last)
         code, row = choose_cause(clues, FailedOperation.START)
-        fault = replace(fault, amount=code, cause_key=row.key if row else "")
+        fault = replace(fault, amount=code, cause_key=row.key if row else "", words=clues.words)
         yield with_causing_node(self._search, fault, last)
 
     def _judge_replications(self, vm: VirtualMachine, errors: Sequence[LoggedEvent]) -> Iterator[ReportedFault]:
@@ -138,7 +135,7 @@ class _ErrorJudge:
                     endangered.add(job)
         if not endangered:
             return
-        own_job = _JOB_OF_EVENT.get((errors[-1].provider, errors[-1].number))
+        own_job = _find_own_job(errors[-1], code)
         operation = None if own_job is None else _OPERATION_OF_JOB[own_job]
         row = choose_cause(find_clues(errors[-MAX_LINES:]), operation).row
         spared = tuple(job for job in EndangeredJob if job not in endangered)
@@ -146,13 +143,14 @@ class _ErrorJudge:
         yield replace(fault, amount=code, cause_key=row.key if row else "", spared_jobs=spared)
 
     def _find_last_successes_ns(self, vm: VirtualMachine) -> dict[EndangeredJob, int]:
-        """Return when each job has last worked. No reading tells that of an export or a change of disks."""
+        """Return when each job has last worked."""
         checkpoints_ns = map(self._search.time_ns, good_checkpoints(self._search, vm))
         times_ns = {
             EndangeredJob.START: self._started_ns.get(vm.id),
             EndangeredJob.MIGRATE: self._migrated_ns.get(vm.id),
             EndangeredJob.MERGE: self._merged_ns.get(vm.id),
             EndangeredJob.CHECKPOINT: max(checkpoints_ns, default=None),
+            **self._search.done_jobs_ns.get(vm.guid.lower(), {}),
         }
         return {job: time_ns for job, time_ns in times_ns.items() if time_ns is not None}
 
@@ -160,7 +158,8 @@ class _ErrorJudge:
         last = errors[-1]
         lines = "\n".join(self._search.newest_lines(errors))
         minute = self._search.utc_minute(last.time_ns)
-        return ReportedFault(kind, vm=vm.id, state=lines, part=minute, event_id=last.number)
+        words = own_words(last)
+        return ReportedFault(kind, vm=vm.id, state=lines, part=minute, event_id=last.number, words=words)
 
     @cached_property
     def _ran_ns(self) -> dict[VmId, int]:
@@ -252,8 +251,17 @@ def _group_by_code(errors: Iterable[LoggedEvent]) -> dict[int, list[LoggedEvent]
 def _find_endangered_jobs(event: LoggedEvent, code: int) -> tuple[EndangeredJob, ...]:
     if is_file_error(code):
         return tuple(EndangeredJob)
-    job = _JOB_OF_EVENT.get((event.provider, event.number))
+    job = _find_own_job(event, code)
     return () if job is None else (job,)
+
+
+def _find_own_job(event: LoggedEvent, code: int) -> EndangeredJob | None:
+    """Return the job that has likely failed. We know no documented event of an export, so only its codes tell."""
+    if (event.provider, event.number) in _OF_MIGRATIONS:
+        return EndangeredJob.MIGRATE
+    if not is_file_error(code) and find_cause(code, FailedOperation.EXPORT):
+        return EndangeredJob.EXPORT
+    return None
 
 
 def _apart_from(errors: Iterable[LoggedEvent], failures: Iterable[LoggedEvent]) -> list[LoggedEvent]:
