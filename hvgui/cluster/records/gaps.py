@@ -378,7 +378,7 @@ class EndangeredJob(enum.Enum):
     CHANGE_DISKS = "change disks"
     EXPORT = "export"
     ADD_DISK = "add disk"
-    """It opens none of the other disks, so its success says nothing about a change of those."""
+    """Adding a disk opens none of the others, so its success says nothing about a change of those."""
 
 
 class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

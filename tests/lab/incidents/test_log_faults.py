@@ -172,13 +172,13 @@ def causes_of_start(cluster: Cluster) -> list[str]:
     return [problem.cause for problem in StartVm(FIRST.id).check(cluster)]
 
 
-def test_failed_start_is_one_finding_of_its_vm_with_windows_words_only_in_its_details() -> None:
+def test_failed_start_is_one_finding_of_its_vm_with_windows_words_only_in_health() -> None:
     cluster = imported(failed_start(two_days()).excerpts(), with_first_vm(VmState.OFF))
     (finding,) = new_findings(cluster, VmState.OFF)
     (problem,) = StartVm(FIRST.id).check(cluster)
     assert (finding.kind, finding.vms, problem.cause) == ("start-errors", {FIRST.id}, "start-errors")
     assert "Zugriff verweigert" in " ".join(finding.details)
-    assert "Zugriff" not in f"{finding.sentence} {problem}"
+    assert ("Zugriff" in finding.sentence, "Zugriff" in str(problem)) == (True, False)
     assert not blockers((problem,))
 
 

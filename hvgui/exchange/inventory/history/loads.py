@@ -396,7 +396,8 @@ def _with_own_load(node: Node, processors: Values, findings: Findings) -> Node:
     if not peak_percent:
         return replace(node, own_load_processors=0.0)
     text = f"The host used up to {peak_percent} % of its processors beyond what its VMs did. That load stays on it."
-    findings.note(node.name, text)
+    if peak_percent >= round(100 * DISAGREEMENT):  # Most hosts have a little.
+        findings.note(node.name, text)
     by_hour = tuple(processors.tolist()) if processors.min() < processors.max() else ()
     return replace(node, own_load_processors=round(float(processors.mean()), 3), own_load_by_hour=by_hour)
 

@@ -241,7 +241,7 @@ def test_gaps_and_faults_survive_writing_and_anonymizing(is_written: bool, tmp_p
 def test_every_field_of_a_fault_survives_writing(tmp_path: Path) -> None:
     cluster = cluster_of(sound_inventory(), tmp_path)
     fault = ReportedFault(BadState.SAN_PATHS_LOST, "HV1", VmId(0), "Degraded", "6001", 1, 4, "node")
-    fault = replace(fault, cause_key="file-in-use", event_id=12140, spared_jobs=(EndangeredJob.START,))
+    fault = replace(fault, cause_key="file-in-use", event_id=12140, spared_jobs=(EndangeredJob.START,), words="No.")
     assert all(getattr(fault, field.name) != field.default for field in fields(fault)), "Give a new field a value."
     record = cluster.record()
 
