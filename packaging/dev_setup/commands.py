@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from dev_setup import environment, system_packages
@@ -75,17 +76,40 @@ def run(arguments: list[str]) -> int:
 
 
 def test(arguments: list[str]) -> int:
-    """Run the checks, and then the tests that aren't marked as thorough, so that pytest's summary ends the output."""
+    """Run the checks and the tests that aren't marked as thorough. pytest's summary ends the output."""
     virtual_env = prepare("test")
+    if arguments or os.environ.get("CI"):
+        has_passed = _test_after_checks(virtual_env, arguments)
+    else:
+        has_passed = _test_beside_checks(virtual_env)
+    return 0 if has_passed else 1
+
+
+def _test_after_checks(virtual_env: Environment, arguments: list[str]) -> bool:
+    """Run tests that may end sooner than mypy, or whose failures nobody can repeat at once."""
+    python = str(virtual_env.python)
     # Collecting compiles the tests and the program. Otherwise each process of pytest would do that for itself.
-    collect = [str(virtual_env.python), "-m", "pytest", "--collect-only", "--quiet", *arguments]
-    failed = failed_checks(virtual_env, at_once=max(1, _processes()), meanwhile=collect)
+    collect = [python, "-m", "pytest", "--collect-only", "--quiet", *arguments]
+    is_code_sound = _check_code(virtual_env, meanwhile=collect)
+    # Of two `-m`, pytest takes the last.
+    return _pytest(python, ["-m", "not thorough", *arguments]) and is_code_sound
+
+
+def _test_beside_checks(virtual_env: Environment) -> bool:
+    """Run all quick tests, without a core that waits for mypy."""
+    python = str(virtual_env.python)
+    with ThreadPoolExecutor(1) as thread:
+        is_code_sound = thread.submit(_check_code, virtual_env)
+        subprocess.run([python, "-m", "tests.harness.compile_sources"], cwd=ROOT, check=False)
+        # pytest would take most of a minute to rewrite all assertions, so a failure shows its variables instead.
+        return _pytest(python, ["-m", "not thorough", "--assert=plain", "--showlocals"]) and is_code_sound.result()
+
+
+def _check_code(virtual_env: Environment, meanwhile: list[str] | None = None) -> bool:
+    failed = failed_checks(virtual_env, at_once=max(1, _processes()), meanwhile=meanwhile)
     if failed:
         print_status(f"\nFAILED: {', '.join(failed)} (see above). The tests are still run, but the run has failed.")
-    # Of two `-m`, pytest takes the last.
-    if not _pytest(str(virtual_env.python), ["-m", "not thorough", *arguments]):
-        failed.append("pytest")
-    return 1 if failed else 0
+    return not failed
 
 
 def coverage(arguments: list[str]) -> int:

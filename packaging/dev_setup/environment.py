@@ -57,6 +57,9 @@ class Environment:
         target = f".[{extra}]" if extra else "."
         print_status(f"Installing hvgui{' and its test tools' if extra else ''} into {self.folder} (about 200 MB)")
         command = [str(self.python), "-m", "pip", "install", "--disable-pip-version-check", "--progress-bar", "off"]
+        if extra:
+            # pip would compile thousands of files on one core, and the tests import few of them.
+            command.append("--no-compile")
         command += ["-c", str(CONSTRAINTS), "-e", target]
         log = self.log_folder / "pip-install.log"
         problem = run_with_progress(command, _PROGRESS_PREFIXES, log, os.environ | {"PYTHONUTF8": "1"})

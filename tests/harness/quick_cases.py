@@ -45,7 +45,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Say what a bare run has left out."""
+    """Say what a bare run has left out, and how to learn more about a failure."""
+    if config.option.assertmode == "plain" and terminalreporter.stats.get("failed"):
+        terminalreporter.write_line("To see the values that an assertion compared, add its file to the test command.")
     if config.stash[_IS_BARE_RUN]:
         terminalreporter.write_line(
             "The thorough tests were left out. Run them with `pytest -m thorough`, or all tests with `pytest tests`."

@@ -318,7 +318,8 @@ def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     assert all(f"{words} said this" in printed for words in before)
     checked.clear()
     monkeypatch.delenv("CI")
-    commands.main(["test"], "")
+    assert commands.main(["test"], "") == (0 if failing in ("win32", "darwin", "") else 1)
+    assert last.replace("-x", "--assert=plain --showlocals") in checked
     assert [words for words in checked if "mypy" in words] == mypy[:1]
 
 
@@ -335,7 +336,7 @@ def test_tests_run_in_parallel_on_several_cores(
     monkeypatch.setattr(subprocess, "run", finish)
     monkeypatch.setattr(os, "cpu_count", lambda: cores)
     assert commands.main(["test"], "") == 0
-    assert asked[-1][asked[-1].index("-n") + 1] == processes
+    assert [command[command.index("-n") + 1] for command in asked if "-n" in command] == [processes]
 
 
 @pytest.mark.parametrize("code", [0, 1])
