@@ -27,6 +27,15 @@ words = " ".join(word if word.startswith("-") else f"'{word}'" for word in (scri
 sys.exit(subprocess.call([*command, "-InputFormat", "None", "-Command", f"{start}; & {words}; exit $LASTEXITCODE"]))
 """
 """Replaces `-File`, so that the mocks come before the cmdlets that are built in."""
+_WITHOUT_SLEEPING = """\
+function global:Start-Sleep([int] $Seconds) { $global:SleptMs += 1000 * $Seconds }
+function global:Get-Date([string] $Format) {
+    $now = [datetime]::Now.AddMilliseconds($global:SleptMs)
+    if ($Format) { $now.ToString($Format) } else { $now }
+}
+& "$PSScriptRoot/script.ps1"
+exit $LASTEXITCODE
+"""
 _USERS = (
     "hvgui.exchange.inventory.collector",
     "hvgui.real_cluster.powershell.source",
@@ -63,9 +72,10 @@ class ChangingHost:
             monkeypatch.setattr(f"{user}.powershell_command", lambda *_: self.command)
 
     def run(self, script: str) -> subprocess.CompletedProcess[str]:
-        """Run the text of a script."""
-        path = self.folder / "script.ps1"
-        path.write_text(script, encoding="utf-8-sig")
+        """Run the text of a script. Its pauses only move the host's clock, because a guard waits for minutes."""
+        (self.folder / "script.ps1").write_text(script, encoding="utf-8-sig")
+        path = self.folder / "without_sleeping.ps1"
+        path.write_text(_WITHOUT_SLEEPING, encoding="utf-8-sig")
         arguments = [*self.command, "-File", str(path)]
         return subprocess.run(
             arguments, cwd=self.folder, capture_output=True, errors="replace", timeout=600, check=False

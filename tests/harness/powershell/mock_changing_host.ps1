@@ -18,7 +18,8 @@ function Edit-Host([string] $Command, [string] $Target, [scriptblock] $Change) {
     [IO.File]::Replace("$env:HOST_INVENTORY.new", $env:HOST_INVENTORY, [NullString]::Value)
 }
 
-function Get-HostNowMs { if ($env:HOST_NOW_MS) { [long] $env:HOST_NOW_MS } else { [DateTimeOffset]::UtcNow.ToUnixTimeMilliseconds() } }
+if (-not $global:SleptMs) { $global:SleptMs = 0 }
+function Get-HostNowMs { if ($env:HOST_NOW_MS) { [long] $env:HOST_NOW_MS } else { [DateTimeOffset]::UtcNow.ToUnixTimeMilliseconds() + $global:SleptMs } }
 function Get-UptimeMs($VM) { if ($VM.StartedMs -and $VM.State -in 'Running', 'Paused') { (Get-HostNowMs) - $VM.StartedMs } }
 function Copy-Value($Value) { ConvertTo-Json $Value -Depth 12 | ConvertFrom-Json }
 
