@@ -303,7 +303,8 @@ def _by_text(path: Path, head: bytes) -> FileKind:
 def _kind_of_json(head: bytes, text: str) -> FileKind:
     if is_proxmox_json(head):
         return FileKind.MACHINES
-    if _JSON_OF_A_LIST.search(text) and not _JSON_OF_HYPER_V.search(text):
+    # In this order, an inventory is recognized by its first lines.
+    if not _JSON_OF_HYPER_V.search(text) and _JSON_OF_A_LIST.search(text):
         return FileKind.TABLE
     return FileKind.INVENTORY
 

@@ -25,6 +25,8 @@ def is_json_with_comment(text: str) -> bool:
         return False
     if body != text.lstrip():
         return True
+    if not any(opening in body for opening in ("//", "/*", "#")):
+        return False  # Removing the strings takes much longer.
     return _JSON_COMMENT.search(_JSON_STRING.sub('""', body)) is not None
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from enum import Enum
+from functools import cache
 from types import NoneType
 from typing import Any, TypeVar, get_args, get_origin
 
@@ -130,6 +131,12 @@ _CHOICE_NAMES: dict[type[Enum], Mapping[str, Enum]] = {
 """The spelling of choices that aren't written by value, or of which only some values are allowed."""
 
 
+@cache
+def fields_of(kind: type[msgspec.Struct]) -> tuple[msgspec.structs.FieldInfo, ...]:
+    """Return the fields of a record or request. msgspec would evaluate their annotations again for each VM."""
+    return msgspec.structs.fields(kind)
+
+
 def key_of(name: str) -> str:
     """Return a field's key in a scenario. With a few exceptions, that is its name without the unit."""
     if name in _KEYS_BY_FIELD:
@@ -169,7 +176,7 @@ def with_given_fields(table: Table, before: R, *names: str, cluster: ClusterReco
 
     `keys`: those whose key isn't their name. Raises ScenarioError.
     """
-    kinds = {field.name: field.type for field in msgspec.structs.fields(before)}
+    kinds = {field.name: field.type for field in fields_of(before.__class__)}
     wanted = dict.fromkeys(names, "") | keys
     values = {
         name: read_field(table, name, kinds[name], cluster or ClusterRecord(), key) for name, key in wanted.items()

@@ -36,7 +36,7 @@ from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.lab.importing.further_readings import read_more, readings_to_extend
 from hvgui.lab.scenarios.cluster import link_speed
-from hvgui.lab.scenarios.fields import key_of, read_field, with_given_fields
+from hvgui.lab.scenarios.fields import fields_of, key_of, read_field, with_given_fields
 from hvgui.lab.scenarios.toml_tables import ScenarioError, Table, find_matching, find_one
 from hvgui.lab.scenarios.vms import FAILOVER_READERS, RESOURCE_READERS, Reader, read_clients, read_load
 from hvgui.requests.cancel import CancelRequest
@@ -158,7 +158,7 @@ def _requests_of_kind(
 
 def _is_about_vm(kind: type[Request], table: Table) -> bool:
     """Return whether a request names a VM. For some, such as the preferred site, that is optional."""
-    return any(field.name == "vm" and (field.required or table.has("vm")) for field in msgspec.structs.fields(kind))
+    return any(field.name == "vm" and (field.required or table.has("vm")) for field in fields_of(kind))
 
 
 def _read_vms(table: Table, record: ClusterRecord) -> tuple[VirtualMachine, ...]:
@@ -177,7 +177,7 @@ def _read_vms(table: Table, record: ClusterRecord) -> tuple[VirtualMachine, ...]
 
 def _read_request(kind: type[Request], table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Request:
     values: dict[str, Any] = {} if vm is None else {"vm": vm.id}
-    for field in msgspec.structs.fields(kind):
+    for field in fields_of(kind):
         if field.name in ("vm", "entered"):
             continue
         reader = reader_of(field.name, field.type)
