@@ -49,9 +49,9 @@ TEXT = {
     ".sh",
     "",
 }
-# Spelled in pieces, so that this file does not find itself.
+# Spelled in pieces, so that this file does not find itself. Searching for the colon before the drive is quicker.
 MACHINE_PATH = re.compile(
-    "|".join(["/wo" + "rk/", "/ro" + "ot/", "/ho" + r"me/(?!qt/)\w", r"\b[A-Z]:\\\\?Users\\\\?\w"])
+    "|".join(["/wo" + "rk/", "/ro" + "ot/", "/ho" + r"me/(?!qt/)\w", r":(?<=\b[A-Z]:)\\\\?Users\\\\?\w"])
 )
 
 

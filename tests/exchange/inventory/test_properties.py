@@ -66,7 +66,8 @@ def test_property_with_a_use_is_read_by_the_import() -> None:
     folder = Path(__file__).parents[3] / "hvgui" / "exchange" / "inventory"
     sources = "".join(path.read_text(encoding="utf-8") for path in folder.rglob("*.py") if path.stem != "anonymizing")
     used = {path.rpartition(".")[2] for path, row in properties().items() if row.use}
-    assert sorted(name for name in used if not re.search(rf'[".]{name}"', sources)) == []
+    read = set(re.findall(r'[".]([^".]+)(?=")', sources))
+    assert sorted(used - read) == []
 
 
 def failed_places() -> list[str]:

@@ -41,8 +41,10 @@ class Watch:
         """Load pytest-qt, which was disabled at startup, and start the Qt checks. A second call does nothing."""
         if self.qt is not None:
             return
-        from tests.harness.strictness.windows import QtWatch, wait_patiently  # noqa: PLC0415  imports Qt
+        from hvgui.gui.shell.import_hook import skip_pyside_import_hook  # noqa: PLC0415  imports Qt
+        from tests.harness.strictness.windows import QtWatch, wait_patiently  # noqa: PLC0415
 
+        skip_pyside_import_hook()
         self.qt = QtWatch()
         wait_patiently()
         if self.pytest_qt is not None:
