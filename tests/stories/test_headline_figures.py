@@ -96,6 +96,7 @@ FIGURES = {
         ("more demand", demand(0.4), {"needed": UP}),
         ("less at startup than it needs", enter("Startup", "2 GB"), {}),
         ("a higher maximum, still too low", enter("Maximum", "5 GB"), {"maximum": UP}),
+        ("more demand above it", demand(0.5), {"at its peak": UP, "maximum": SAME}),
     ),
 }
 """For each dialog: inputs that change one after the other, and where the figures with these labels must then go."""
