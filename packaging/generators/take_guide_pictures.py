@@ -54,19 +54,9 @@ def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
 
 
 class GuideScene(Scene):
-    """The scene from the first page to the result of a migration, followed by a plan."""
+    """The scene from the first page to the result of a migration, followed by Dynamic Memory."""
 
-    PICTURES = (
-        "welcome",
-        "window",
-        "migrating",
-        "result",
-        "memory",
-        "plan",
-        "maintenance",
-        "health",
-        "capacity",
-    )
+    PICTURES = ("welcome", "window", "migrating", "result", "memory")
 
     def play(self) -> None:
         """Play the scene and take a picture at each step."""
@@ -76,7 +66,7 @@ class GuideScene(Scene):
         self._wait(lambda: bool(window.opening_page.first.cards[3].nodes))
         self._settle(200)
         self._take("welcome", window)
-        panes, bridge = self.open_sample("article-lab")
+        panes, bridge = self.open_sample("article-lab-3")
         session = bridge.session
         session.set_speed(60.0)
         session.play()
@@ -92,9 +82,6 @@ class GuideScene(Scene):
         self._take("window", window)
         self._migrate(session)
         self._take_memory()
-        self._take_plan()
-        self._take_maintenance()
-        self._take_health()
 
     def _migrate(self, session: Session) -> None:
         self._app.window.services.ask_migration((_VM,), TaskKind.LIVE_MIGRATION, None)
@@ -117,7 +104,7 @@ class GuideScene(Scene):
     def _take_memory(self) -> None:
         """Show a guest of the test lab whose demand rises and falls, and that is about to get a larger buffer."""
         window = self._app.window
-        panes, bridge = self.open_sample("article-lab")
+        panes, bridge = self.open_sample("article-lab-3")
         vm = next(vm for vm in bridge.cluster.vms.values() if vm.name == "APP01")
         panes.reveal(vm_ref(vm.id))
         self._settle(300)
@@ -135,6 +122,18 @@ class GuideScene(Scene):
         self._settle(2500)
         self._take("memory", dialog)
         dialog.close()
+
+
+class PlanningScene(Scene):
+    """The plans and checks of whole clusters, which take the longest to calculate."""
+
+    PICTURES = ("plan", "maintenance", "health", "capacity")
+
+    def play(self) -> None:
+        """Take the pictures."""
+        self._take_plan()
+        self._take_maintenance()
+        self._take_health()
 
     def _take_plan(self) -> None:
         """Show a plan that empties one node of the small business sample."""
@@ -192,6 +191,7 @@ class GuideScene(Scene):
 
 SCENES: tuple[type[Scene], ...] = (
     GuideScene,
+    PlanningScene,
     FailureScene,
     PoolScene,
     IncidentScene,

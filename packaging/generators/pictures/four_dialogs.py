@@ -6,7 +6,7 @@ from typing import Any
 
 from PySide6.QtCore import QPoint, QRect, QSize, Qt
 from PySide6.QtGui import QColor, QImage, QPainter
-from PySide6.QtWidgets import QDialog, QSlider
+from PySide6.QtWidgets import QDialog
 
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, in_seconds, nanoseconds
@@ -52,7 +52,7 @@ class FourDialogsScene(Scene):
         self._record_job(add_disk, "add-disk")
 
         self._record_job(self._right_click("APP03", "file.import-vm"), "import")
-        self._record_demand(self._right_click("APP01", "vm.memory"))
+        self._record_demand(self._right_click("WEB01", "vm.memory"))
 
         write_png(self._into / "four-dialogs.png", still, self._frames)
         self._bridge.session.pause()
@@ -98,15 +98,10 @@ class FourDialogsScene(Scene):
         self._record_result(dialog)
 
     def _record_demand(self, dialog: JobDialog[Any]) -> None:
-        """Let the guest want more memory, and then less."""
+        """Show one wave of the guest's demand. After a fall of the slider, the balloon would wait for minutes."""
         self._record_forecast(dialog)
-        slider = next(slider for slider in dialog.findChildren(QSlider) if slider.isVisible())
-        for share in (0.6, 0.2):
-            slider.setValue(round(share * slider.maximum()))
-            self._settle(300)
-            self._wait(lambda: dialog.job.forecast.is_current)
-            for _ in range(_FRAMES_PER_JOB // 2):
-                self._record_step(dialog, step_seconds=5.0)
+        for _ in range(_FRAMES_PER_JOB):
+            self._record_step(dialog, step_seconds=5.0)
         self._record_result(dialog)
 
     def _record_forecast(self, dialog: JobDialog[Any]) -> None:
