@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from itertools import pairwise
 from typing import Any
 
 import numpy as np
@@ -278,7 +279,7 @@ class LiveChart(Chart):
         count = len(self.curves)
         lines = tuple(_held_until_now(line, self.now_seconds) for line in drawing.lines[:count])
         if self.style_of_chart.quantity is Quantity.RATE:
-            lines = tuple(map(with_jumps, lines))
+            lines = _with_shared_corners(self.curves, tuple(map(with_jumps, lines)))
         return lines + drawing.lines[count:]
 
     def _paint(self, plot: Plot, drawing: Drawing) -> None:
@@ -411,6 +412,25 @@ def with_jumps(line: Line) -> Line:
     if not len(later):
         return line
     return np.insert(times, later, times[later - 1] + _JUMP_SECONDS), np.insert(rates, later, rates[later])
+
+
+def _with_shared_corners(curves: Sequence[Curve], lines: Sequence[Line]) -> tuple[Line, ...]:
+    """Return the lines with a point in each layer of a stack wherever the layer below has one.
+
+    A layer that sloped across a jump of the one below would fill a wedge, even while it's empty.
+    """
+    aligned = list(lines)
+    layers = [place for place, curve in enumerate(curves) if curve.stacked and len(lines[place][0])]
+    for lower, upper in pairwise(layers):
+        lower_times, _ = aligned[lower]
+        times, values = aligned[upper]
+        if np.array_equal(lower_times, times):
+            continue
+        corners = np.setdiff1d(lower_times.clip(times[0], times[-1]), times)
+        places = times.searchsorted(corners)
+        heights = np.interp(corners, times, values)
+        aligned[upper] = (np.insert(times, places, corners), np.insert(values, places, heights))
+    return tuple(aligned)
 
 
 def _stacked_lines(curves: tuple[Curve, ...], lines: tuple[Line, ...]) -> list[Line]:

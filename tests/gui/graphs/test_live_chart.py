@@ -10,7 +10,7 @@ from pytestqt.qtbot import QtBot
 
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.live_chart import Curve, LiveChart, with_jumps
+from hvgui.gui.graphs.live_chart import Curve, LiveChart, _stacked_lines, with_jumps
 
 
 def test_steady_copy_is_no_ramp_when_a_fast_clock_leaves_samples_out() -> None:
@@ -21,6 +21,18 @@ def test_steady_copy_is_no_ramp_when_a_fast_clock_leaves_samples_out() -> None:
 def test_noise_and_samples_of_every_second_stay_as_they_are() -> None:
     times, rates = np.array([0.0, 1.0, 6.0, 11.0]), np.array([0.0, 100.0, 90.0, 110.0])
     assert [part.tolist() for part in with_jumps((times, rates))] == [times.tolist(), rates.tolist()]
+
+
+def test_empty_layer_of_a_stack_follows_the_jump_of_the_one_below(qtbot: QtBot) -> None:
+    chart = LiveChart("Traffic", Quantity.RATE)
+    qtbot.addWidget(chart)
+    times = np.array([0.0, 5.0, 10.0])
+    other_job = Curve("Other jobs", ColorRole.THIRD, (times, np.array([100.0, 100.0, 0.0])), stacked=True)
+    copy = Curve("Copy", ColorRole.MAIN, (times, np.zeros(3)), stacked=True)
+    chart.show_curves((other_job, copy), 10.0)
+    assert chart.drawing is not None
+    tops = _stacked_lines(chart.curves, chart._drawn_lines(chart.drawing)[:2])
+    assert [np.interp([4.0, 7.0], *top).tolist() for top in tops] == [[100.0, 0.0], [100.0, 0.0]]
 
 
 def test_axis_counts_from_the_start_of_a_job_that_is_over(qtbot: QtBot) -> None:
