@@ -48,10 +48,11 @@ class FourDialogsScene(Scene):
         add_disk = self._right_click("APP02", "vm.add-disk")
         assert isinstance(add_disk, AddDiskDialog)  # noqa: S101  the command's dialog
         add_disk.form["disk kind"].value = DiskKind.FIXED
-        add_disk.form["disk size"].value = 1000 * GIB
-        self._record_job(add_disk, "add-disk")
+        add_disk.form["disk size"].value = 200 * GIB
+        self._record_job(add_disk, forecast_picture="add-disk")
+        self._skip_to(in_seconds(self._bridge.time_ns) + 60)  # so that the next graph shows only its own job
 
-        self._record_job(self._right_click("APP03", "file.import-vm"), "import")
+        self._record_job(self._right_click("APP03", "file.import-vm"), work_picture="import")
         self._record_demand(self._right_click("WEB01", "vm.memory"))
 
         write_png(self._into / "four-dialogs.png", still, self._frames)
@@ -83,16 +84,21 @@ class FourDialogsScene(Scene):
         dialog.resize(_DIALOG)
         return dialog
 
-    def _record_job(self, dialog: JobDialog[Any], picture: str = "") -> None:
-        """Show the forecast, the work and its result. The forecast is also saved as `picture`."""
+    def _record_job(self, dialog: JobDialog[Any], *, forecast_picture: str = "", work_picture: str = "") -> None:
+        """Show the forecast, the work and its result. The first two are also saved if they have a name."""
         job = dialog.job
         self._record_forecast(dialog)
         self._wait(lambda: job.forecast.is_current and dialog.buttons.main.isEnabled())
-        if picture:
-            self._take(picture, dialog)
+        if forecast_picture:
+            self._take(forecast_picture, dialog)
         dialog.buttons.main.click()
         self._wait(lambda: job.times.began_ns is not None and job.expected_end_ns() is not None)
         step_seconds = in_seconds(job.expected_end_ns() - job.times.began_ns) / _FRAMES_PER_JOB
+        if work_picture:
+            a_third_ns = job.times.began_ns + nanoseconds(step_seconds * _FRAMES_PER_JOB / 3)
+            while self._bridge.time_ns < a_third_ns:
+                self._record_step(dialog, step_seconds)
+            self._take(work_picture, dialog)
         while not job.phase.is_over:
             self._record_step(dialog, step_seconds)
         self._record_result(dialog)
@@ -111,7 +117,7 @@ class FourDialogsScene(Scene):
         self._add_frame(dialog, _READING_SECONDS)
 
     def _record_step(self, dialog: QDialog, step_seconds: float) -> None:
-        self._bridge.session.set_speed(max(1, round(step_seconds / _RECORDED_FRAME_SECONDS)))
+        self._bridge.session.set_speed(max(0.5, step_seconds // _RECORDED_FRAME_SECONDS))
         self._let_pass(step_seconds)
         self._add_frame(dialog, _FRAME_SECONDS)
 
