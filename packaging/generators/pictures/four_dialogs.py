@@ -108,6 +108,8 @@ class FourDialogsScene(Scene):
         self._record_forecast(dialog)
         for _ in range(_FRAMES_PER_JOB):
             self._record_step(dialog, step_seconds=5.0)
+            if not dialog.job.forecast.is_current:
+                self._frames.pop()  # One frame without a forecast would flash.
         self._record_result(dialog)
 
     def _record_forecast(self, dialog: JobDialog[Any]) -> None:
