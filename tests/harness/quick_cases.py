@@ -9,6 +9,7 @@ or sample costs CI little. Mark a thorough test of several seconds `release` you
 
 from __future__ import annotations
 
+import os
 from collections.abc import Generator
 from fnmatch import fnmatchcase
 from typing import Any
@@ -42,6 +43,9 @@ def pytest_configure(config: pytest.Config) -> None:
     config.stash[_IS_BARE_RUN] = not has_paths and not config.option.markexpr
     if config.stash[_IS_BARE_RUN]:
         config.option.markexpr = "not thorough"
+    if config.option.markexpr == "not thorough":
+        # PowerShell 7 needs a third less time without optimized code, unless it works for more than half a minute.
+        os.environ.setdefault("DOTNET_JITMinOpts", "1")
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
