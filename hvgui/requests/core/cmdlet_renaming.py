@@ -10,9 +10,12 @@ _SINGLE = "'\u2018\u2019\u201a\u201b"
 _DOUBLE = '"\u201c\u201d\u201e'
 _IN_CODE = re.compile(
     rf"""
-    <\#.*?\#> | \#[^\r\n]* | [{_SINGLE}][^{_SINGLE}]*[{_SINGLE}] | `.
-    | (?P<quote>[{_DOUBLE}]) | (?P<open>\() | (?P<close>\))
-    | (?<![\w\\$.:-]) (?P<cmdlet>[A-Z][A-Za-z]+-[A-Z][A-Za-z]+) (?![\w\\.-])
+    (?=[<\#`()A-Z{_SINGLE}{_DOUBLE}])  # What a token can begin with. Asking this first halves the time.
+    (?:
+        <\#.*?\#> | \#[^\r\n]* | [{_SINGLE}][^{_SINGLE}]*[{_SINGLE}] | `.
+        | (?P<quote>[{_DOUBLE}]) | (?P<open>\() | (?P<close>\))
+        | (?<![\w\\$.:-]) (?P<cmdlet>[A-Z][A-Za-z]+-[A-Z][A-Za-z]+) (?![\w\\.-])
+    )
     """,
     re.VERBOSE | re.DOTALL,
 )
