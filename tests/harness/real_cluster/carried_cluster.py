@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections import deque
 from concurrent.futures import Future
-from functools import lru_cache, partial
+from functools import partial
 from pathlib import Path
-from unittest import mock
 
 from msgspec.structs import replace
 
@@ -14,8 +13,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.engine.physics import guest_load
-from hvgui.engine.physics.randomness import uniform_rows
 from hvgui.engine.saving import saved_world
 from hvgui.real_cluster.following.moment_lab import world_of_moment
 from hvgui.real_cluster.following.session import FollowedSession
@@ -43,8 +40,6 @@ KINDS = (
 )
 """Those of `request_of`. `row_cases.py` has all rows of the general step."""
 _RECENT_MOMENTS: deque[tuple[int, ClusterRecord, bytes]] = deque(maxlen=16)
-_MAX_VMS_OF_KEPT_NOISE = 32
-_kept_noise = lru_cache(maxsize=1024)(uniform_rows)
 
 
 def twin_record() -> ClusterRecord:
@@ -71,16 +66,9 @@ def _saved_moment(record: ClusterRecord, second: int) -> bytes:
     for known_second, known_record, state in _RECENT_MOMENTS:
         if known_second == second and known_record == record:
             return state
-    with mock.patch.object(guest_load, "uniform_rows", _draw_noise):
-        state = saved_world.snapshot(world_of_moment(record, second))
+    state = saved_world.snapshot(world_of_moment(record, second))
     _RECENT_MOMENTS.append((second, record, state))
     return state
-
-
-def _draw_noise(seed, stream, first_tick, ticks, vm_count, every):
-    """Return what `uniform_rows` does. Each new world draws the same noise for every second since midnight."""
-    draw = _kept_noise if vm_count <= _MAX_VMS_OF_KEPT_NOISE else uniform_rows
-    return draw(seed, stream, first_tick, ticks, vm_count, every).copy()
 
 
 class CarriedCluster:
