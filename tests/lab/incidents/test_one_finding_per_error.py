@@ -132,6 +132,7 @@ def test_each_code_has_one_finding_that_names_its_vms(number: int, kind: str) ->
         (25, 9999, IN_USE, set()),
         (2, 9999, "0x80004005", set()),
         (2, 9999, "0x80070050", {"export"}),
+        (2, 18350, "0x80004005", {"export"}),
         (50, 15130, IN_USE, {"start"}),
     ],
 )

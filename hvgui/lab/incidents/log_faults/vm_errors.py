@@ -44,6 +44,8 @@ _FAILED_STARTS = ((EventProvider.WORKER, 3112), (EventProvider.WORKER, 12030), (
 _FAILED_REPLICATION = (EventProvider.VMMS, 32022)
 _OF_MIGRATIONS = ((EventProvider.VMMS, 21026), (EventProvider.VMMS, 21125))
 """These endanger a migration whatever their code is. No documentation confirms 21026, so they spare no other job."""
+_OF_EXPORTS = (EventProvider.VMMS, 18350)
+"""No documentation confirms this one either. If it's wrong, an export gets a needless warning for a day."""
 _OPERATION_OF_JOB = {EndangeredJob.MIGRATE: FailedOperation.MIGRATE, EndangeredJob.EXPORT: FailedOperation.EXPORT}
 _OF_OTHER_JOBS = (EventMeaning.MIGRATION_FAILED, EventMeaning.MERGE_FAILED)
 _SIGNS_OF_RUNNING = {EventMeaning.VM_STARTED, EventMeaning.VM_CONTINUED, EventMeaning.ROLE_ONLINE}
@@ -256,9 +258,11 @@ def _find_endangered_jobs(event: LoggedEvent, code: int) -> tuple[EndangeredJob,
 
 
 def _find_own_job(event: LoggedEvent, code: int) -> EndangeredJob | None:
-    """Return the job that has likely failed. We know no documented event of an export, so only its codes tell."""
+    """Return the job that has likely failed. Some codes tell an export whatever the event is."""
     if (event.provider, event.number) in _OF_MIGRATIONS:
         return EndangeredJob.MIGRATE
+    if (event.provider, event.number) == _OF_EXPORTS:
+        return EndangeredJob.EXPORT
     if not is_file_error(code) and find_cause(code, FailedOperation.EXPORT):
         return EndangeredJob.EXPORT
     return None
