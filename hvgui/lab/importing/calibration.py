@@ -209,7 +209,8 @@ def _weigh_false_blackouts(simulated_seconds: Column, migrations: Sequence[PastM
     """
     logged_seconds = np.array([inf if past.blackout_seconds is None else past.blackout_seconds for past in migrations])
     excess_seconds = np.maximum(simulated_seconds - logged_seconds - _BLACKOUT_TOLERANCE_SECONDS, 0.0)
-    return _FALSE_BLACKOUT_WEIGHT * excess_seconds / (simulated_seconds + logged_seconds)
+    excess_shares: Column = excess_seconds / (simulated_seconds + logged_seconds)
+    return _FALSE_BLACKOUT_WEIGHT * excess_shares
 
 
 def _with_blackouts(

@@ -143,6 +143,8 @@ def test_migrations_that_shared_their_link_do_not_make_a_single_one_slow(tmp_pat
         for number in (5, 6)
         for event in migration(number, FIRST + timedelta(hours=turn), together)
     ]
+    for ending in logged[1::2]:
+        ending["Properties"].pop()  # The usual short blackout would contradict these simulated durations.
     vms = (*VMS, vm(6, vcpus=4, gib=64, CPUUsage=0))
     record = imported(inventory(*vms, transport="SMB", migrationEvents=logged), tmp_path).record
     assert simulated_seconds(record, 5) == pytest.approx(alone, rel=0.1)
