@@ -126,7 +126,7 @@ def test_vms_are_listed_before_the_forecast_arrives(qtbot, furnished):
     run_command(app, "node.drain")
     dialog = visible_widget(app, DrainDialog)
     assert [row.status for row in dialog.list.rows()] == ["Calculating..."] * 3
-    assert dialog.view.picture.cards.placed.cards[FIRST].card.state == "To be drained"
+    assert dialog.view.picture.cards.placed.cards[FIRST].card.state == "To drain"
 
 
 @pytest.mark.thorough

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from PySide6.QtWidgets import QFileDialog, QPushButton, QToolButton
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.values.units import format_seconds
+from hvgui.cluster.values.units import format_forecast_seconds
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.cards.card_style import NO_SHADE, RAMP_SHADES
 from hvgui.gui.commands.availability import missing_feature_reason
@@ -62,8 +62,8 @@ def test_blackout_stays_until_an_input_changes(qtbot, app):
     seconds = job.expected_tasks[job.shown_vm].result.blackout_seconds
     job.steady.release()
     # As if an earlier forecast had been shorter.
-    held = format_seconds(job.steady.hold_blackout(job.shown_vm, 0.8 * seconds))
-    fresh = format_seconds(round_forecast(seconds))
+    held = format_forecast_seconds(job.steady.hold_blackout(job.shown_vm, 0.8 * seconds))
+    fresh = format_forecast_seconds(round_forecast(seconds))
     assert held != fresh
     earlier = job.preview
     job.forecast.renew()

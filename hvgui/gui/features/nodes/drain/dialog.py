@@ -26,10 +26,10 @@ from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.measured_work import MeasuredDrain
 
 _MARKS = {
-    Goal.PAUSE: NodeMark("To be drained", Ink.ACCENT, "stairs-down"),
-    Goal.STOP_SERVICE: NodeMark("To be stopped", Ink.ACCENT, "player-stop"),
-    Goal.SHUT_DOWN: NodeMark("To be shut down", Ink.ACCENT, "server-off"),
-    Goal.FAIL_BACK: NodeMark("To be resumed", Ink.ACCENT, "player-play"),
+    Goal.PAUSE: NodeMark("To drain", Ink.ACCENT, "stairs-down"),
+    Goal.STOP_SERVICE: NodeMark("To stop", Ink.ACCENT, "player-stop"),
+    Goal.SHUT_DOWN: NodeMark("To shut down", Ink.ACCENT, "server-off"),
+    Goal.FAIL_BACK: NodeMark("To resume", Ink.ACCENT, "player-play"),
 }
 
 

@@ -18,6 +18,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.moves.move_list import MoveList
+from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
 from hvgui.gui.widgets.forms.fields import choice
@@ -79,7 +80,7 @@ class DrainForm(FormPage):
         self.hint = WrappedLabel(tr("Double-click a VM for its migration."), self, tone=Ink.MUTED)
         self.column.addWidget(self.how)
         self.remarks_column = vbox(margins=(0, 8, 0, 0), spacing=8)
-        self.column.addLayout(self.remarks_column)
+        add_layout(self.column, self.remarks_column)
         self.column.addWidget(self.list, 1)
         self.column.addWidget(self.hint)
         self.column.addStretch(0)
