@@ -15,6 +15,9 @@ from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.engine.physics import guest_load
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.garbage_collector import GarbageCollector
 from hvgui.lab.file.connection import LabWriter
@@ -23,10 +26,12 @@ from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import StepSender
 from tests.harness.real_cluster.followed_window import FollowedWindow
+from tests.harness.real_cluster.kept_noise import draw_kept_noise
 from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.strictness.surroundings import OWN_FAMILY
 from tests.harness.window.fonts import OTHER_FONTS, installed_fonts
 from tests.harness.window.lockstep import LockstepBot, keep_in_step
+from tests.harness.window.mock_session import MockSession
 from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import trigger
 
@@ -66,7 +71,7 @@ def _without_hyper_v(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def forecasts_in_this_process(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Calculate on threads, without rests. Worker processes have a low priority, so a busy machine starves them."""
+    """Calculate on threads instead of in worker processes, and without rests."""
     monkeypatch.setattr(ProcessPoolExecutor, "__init__", _refuse_processes)
     monkeypatch.setattr(DutyCycle, "__call__", lambda _: None)
 
@@ -121,10 +126,25 @@ def furnished(
 
 
 @pytest.fixture
+def view_of(styled_application: QApplication) -> Iterator[Callable[[ClusterRecord], ClusterView]]:
+    """What the window knows of a record, without a window or an engine."""
+    bridges: list[Bridge] = []
+
+    def create_view(record: ClusterRecord) -> ClusterView:
+        bridges.append(Bridge(MockSession(record)))
+        return ClusterView(bridges[-1])
+
+    yield create_view
+    for bridge in bridges:
+        bridge.stop()
+
+
+@pytest.fixture
 def follow(
     qtbot: QtBot, styled_application: QApplication, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> Iterator[Callable[..., FollowedWindow]]:
     """The whole program following a simulation of a record, which passes for a real cluster and is recorded."""
+    monkeypatch.setattr(guest_load, "uniform_rows", draw_kept_noise)
     made: list[FollowedWindow] = []
 
     def begin(

@@ -359,11 +359,11 @@ def test_vm_of_the_practice_cluster_is_copied(qtbot, follow, record):
     admin = Administrator(qtbot, follow, record, None, is_practice=True)
     followed = admin.followed
     admin.allow()
-    dialog = admin.open_dialog(vm_ref(followed.vm("SQL01")), "file.import-vm")
+    dialog = admin.open_dialog(vm_ref(followed.vm("WEB03")), "file.import-vm")
     name = dialog.form.name.value
     admin.press_real(dialog)
     confirmation = admin.confirmation()
-    assert "SQL01 gets a temporary checkpoint" in confirmation.proposal.change
+    assert "WEB03 gets a temporary checkpoint" in confirmation.proposal.change
     assert confirmation.proposal.request == dialog.job.draft.requests[0]
     admin.send(confirmation)
     assert admin.settle().state is RealStepState.DONE

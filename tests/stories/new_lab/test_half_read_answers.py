@@ -32,7 +32,7 @@ def _capacity(folder, inventory):
 
 
 @pytest.mark.parametrize("networks", ["read", "absent", "empty", "failed"])
-def test_made_up_network_is_marked(furnished, tmp_path, networks):
+def test_made_up_network_is_marked(view_of, tmp_path, networks):
     inventory = barely_read()
     if networks != "read":
         del inventory["networks"], inventory["networkInterfaces"]
@@ -40,7 +40,7 @@ def test_made_up_network_is_marked(furnished, tmp_path, networks):
         inventory["networks"] = []
     if networks == "failed":
         inventory["problems"] = [{"where": "networks", "message": "Get-ClusterNetwork timed out."}]
-    view = furnished(barely_read_record(tmp_path, inventory)).window.panes.cluster_view
+    view = view_of(barely_read_record(tmp_path, inventory))
     network = view.cluster.networks[0]
     texts = [NETWORK_TABLE.column(name).cell(view, network).text for name in ("state", "role", "links")]
     texts += [counts_text(view, Ref(Kind.NETWORKS)), network_text(view, network.id)[1]]
