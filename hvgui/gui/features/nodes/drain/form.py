@@ -81,9 +81,9 @@ class DrainForm(FormPage):
         self.column.addWidget(self.how)
         self.remarks_column = vbox(margins=(0, 8, 0, 0), spacing=8)
         add_layout(self.column, self.remarks_column)
-        self.column.addWidget(self.list, 1)
+        self.column.addWidget(self.list, 100)
         self.column.addWidget(self.hint)
-        self.column.addStretch(0)
+        self.column.addStretch(1)  # Takes the room while the list is hidden.
         cluster_view.refreshed.connect(self._on_refresh)
 
     def _is_drafting(self) -> bool:
