@@ -73,7 +73,8 @@ def new_world(record: ClusterRecord, seed: int = 0, *, shortcuts: bool = True, a
     retries.add_missing_expiries(world)
     detached = {vm.id for vm in record.vms if any(disk.away for disk in vm.disks)}
     world.pending.vm_changed(*(vm.id for vm in vms if vm.state is VmState.PAUSED_CRITICAL or vm.id in detached))
-    world.guests.advance_to_second(at_second, world.cluster, world.random_key)
+    # No migration is running, so the guests' work in the seconds before needn't be added up.
+    world.guests.advance_to_second(at_second, world.cluster, world.random_key, counts_work=False)
     for vm in world.cluster.vms.values():
         if vm.clients.video is not None:
             world.streams[vm.id] = first_stream(world, vm, vm.clients.video)

@@ -15,7 +15,6 @@ from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.engine.physics import guest_load
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.shell.application import Application, prepare
@@ -26,7 +25,6 @@ from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 from hvgui.real_cluster.steps.senders import StepSender
 from tests.harness.real_cluster.followed_window import FollowedWindow
-from tests.harness.real_cluster.kept_noise import draw_kept_noise
 from tests.harness.real_cluster.stepped_source import SteppedSource
 from tests.harness.strictness.surroundings import OWN_FAMILY
 from tests.harness.window.fonts import OTHER_FONTS, installed_fonts
@@ -144,7 +142,6 @@ def follow(
     qtbot: QtBot, styled_application: QApplication, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> Iterator[Callable[..., FollowedWindow]]:
     """The whole program following a simulation of a record, which passes for a real cluster and is recorded."""
-    monkeypatch.setattr(guest_load, "uniform_rows", draw_kept_noise)
     made: list[FollowedWindow] = []
 
     def begin(

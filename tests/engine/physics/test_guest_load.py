@@ -13,7 +13,6 @@ from hvgui.cluster.releases.profiles import DEFAULT_PROFILE
 from hvgui.engine.physics.clients import connections_lost
 from hvgui.engine.physics.guest_load import Curves, Use, processor_capacity, share_processors
 from hvgui.engine.physics.randomness import RandomStream, uniform, uniform_at, uniform_rows
-from tests.harness.real_cluster.kept_noise import draw_kept_noise
 
 
 def values(
@@ -117,10 +116,3 @@ def test_connections_survive_until_the_tcp_timeout() -> None:
     assert connections_lost(members, 4.9, DEFAULT_PROFILE) == 0
     assert connections_lost(members, 5.0, DEFAULT_PROFILE) == 9
     assert connections_lost(members, 0.0, DEFAULT_PROFILE) == 0
-
-
-@pytest.mark.parametrize(("first_tick", "ticks", "vm_count"), [(1, 64, 1), (1000, 1500, 47), (1024, 1024, 96)])
-def test_noise_that_stories_keep_is_that_of_the_engine(first_tick: int, ticks: int, vm_count: int) -> None:
-    arguments = (7, RandomStream.CPU_NOISE, first_tick, ticks, vm_count, 1)
-    draw_kept_noise(*arguments).fill(0.0)  # The engine calculates in the array that it gets.
-    assert np.array_equal(draw_kept_noise(*arguments), uniform_rows(*arguments))
