@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import gzip
 import importlib
+import json
 import multiprocessing
 import os
 import shutil
 import sys
 import tempfile
+import unicodedata
 from pathlib import Path
 from typing import Any
 
@@ -36,6 +39,7 @@ class PrivateHome:
             if name not in _KEPT_BETWEEN_TESTS:
                 self._emptied.append(folder)
         os.environ["HYPOTHESIS_STORAGE_DIRECTORY"] = str(self.root / "hypothesis")
+        _write_utf8_table(self.root / "hypothesis")
 
     def empty(self) -> None:
         """Delete what the last test saved, so that no test sees the settings of another."""
@@ -60,6 +64,15 @@ class PrivateHome:
         if sys.platform == "win32":
             return _WINDOWS_FOLDERS
         return (*_XDG_FOLDERS, "HOME") if sys.platform == "darwin" else _XDG_FOLDERS
+
+
+def _write_utf8_table(storage: Path) -> None:
+    """Tell Hypothesis that UTF-8 has all characters but the surrogates. Each process would need seconds to try them."""
+    folder = storage / "unicode_data" / unicodedata.unidata_version
+    folder.mkdir(parents=True)
+    encodable = [(0, 0xD7FF), (0xE000, sys.maxunicode)]
+    table = json.dumps([encodable, []])  # None of them is decoded as another.
+    (folder / "codec-v2-utf-8.json.gz").write_bytes(gzip.compress(table.encode()))
 
 
 def _remove(path: Path) -> None:
