@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import builtins
+import gc
 import importlib
 import json
 import os
@@ -69,6 +70,14 @@ class Parsed(NamedTuple):
 @pytest.fixture(scope="module")
 def parsed() -> Parsed:
     """Every module of hvgui, parsed once: that takes seconds."""
+    gc.disable()  # Trees have millions of nodes, but no cycles.
+    try:
+        return _parse_sources()
+    finally:
+        gc.enable()
+
+
+def _parse_sources() -> Parsed:
     trees: Trees = {}
     words: Words = {}
     codes = CodeIndex()
@@ -85,12 +94,17 @@ def parsed() -> Parsed:
 
 
 def _list_nodes(tree: ast.Module) -> list[ast.AST]:
-    """Return all nodes, with parents before their children. `ast.walk` takes far longer."""
+    """Return the nodes, with parents before their children. `ast.walk` takes far longer."""
     nodes: list[ast.AST] = [tree]
     for node in nodes:
-        if isinstance(node, (ast.Name, ast.Constant)):
+        kind = type(node)
+        if kind is ast.Name or kind is ast.Constant:
             continue
-        for value in vars(node).values():
+        if kind is ast.Attribute:
+            nodes.append(node.value)
+            continue
+        for field in kind._fields:
+            value = getattr(node, field)
             if type(value) is list:
                 nodes += [child for child in value if isinstance(child, ast.AST)]
             elif isinstance(value, ast.AST):
@@ -184,13 +198,21 @@ def test_docstrings_name_what_exists(parsed: Parsed) -> None:
 
 def _words(nodes: list[ast.AST]) -> tuple[set[str], str]:
     """Return the names and the words in strings that a module's code has, and its docstrings, one a line."""
-    code: list[str] = []
+    code: set[str] = set()
     docstrings: dict[ast.AST, str] = {}
     for node in nodes:
-        if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+        kind = type(node)
+        if kind is ast.Name:
+            code.add(node.id)
+        elif kind is ast.Attribute:
+            code.add(node.attr)
+        elif kind is ast.Expr and isinstance(node.value, ast.Constant):
             docstrings[node.value] = str(node.value.value).replace("\n", " ")
         elif node not in docstrings:
-            code += (value for value in vars(node).values() if isinstance(value, str))
+            for field in kind._fields:
+                value = getattr(node, field)
+                if type(value) is str:
+                    code.add(value)
     return set(re.findall(r"\w+", " ".join(code))), "\n".join(docstrings.values())
 
 

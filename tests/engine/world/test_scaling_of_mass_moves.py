@@ -37,13 +37,13 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 class Run:
     """Makes requests, a tenth of a second apart, and counts the lines that run until all is done."""
 
-    def __init__(self, record: ClusterRecord, requests: list[Request]) -> None:
+    def __init__(self, record: ClusterRecord, requests: list[Request], *, is_counted: bool = True) -> None:
         world, self.sink, self.lines = new_world(record, 1), Recorder(), 0
         self._is_in_tick = False
         self.calls = Counter[str]()
         advance_to(world, NANOSECONDS, self.sink)
         before = sys.gettrace()
-        sys.settrace(self._count)
+        sys.settrace(self._count if is_counted else before)
         try:
             for request in requests:
                 assert apply(world, request, self.sink).accepted
@@ -123,13 +123,13 @@ def test_draining_a_vm_takes_little_more_work_in_a_large_cluster() -> None:
 
 
 @cache
-def site_failure(nodes: int) -> Run:
+def site_failure(nodes: int, *, is_counted: bool = True) -> Run:
     """Let half of the nodes fail. The others are too small for all VMs, so that some make room and some wait."""
     record = cluster(nodes, 30)
     size = record.nodes[0].root_reserve_bytes + round(1.3 * sum(vm.memory_bytes for vm in record.vms) / nodes)
     sites = ("North", "South")
     sited = tuple(replace(node, memory_bytes=size, site=sites[2 * node.id // nodes]) for node in record.nodes)
-    run = Run(replace(record, nodes=sited), [FailPlace("South")])
+    run = Run(replace(record, nodes=sited), [FailPlace("South")], is_counted=is_counted)
     assert run.codes["preempted"] >= nodes
     assert run.codes["failover-pending"] > run.codes["preempted"]
     return run
@@ -159,6 +159,6 @@ def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
 
 
 def test_a_waiting_vm_is_not_reported_again_for_the_same_reasons() -> None:
-    told = [event for event in site_failure(24).sink.events if event.code == "failover-pending"]
+    told = [event for event in site_failure(24, is_counted=False).sink.events if event.code == "failover-pending"]
     most = Counter(event.vm for event in told if "no node can host it" in event.message).most_common(1)[0][1]
     assert most == 1

@@ -59,6 +59,7 @@ def _serious(report: HealthReport) -> tuple[str, ...]:
 def test_november_has_one_finding_for_each_of_its_nine_problems_worst_first() -> None:
     report = _november()
     assert _serious(report) == NINE
+    assert report.since is None
     assert report.verdict == "HVCL01 has 4 critical findings and 5 warnings."
     assert _found(report, "vm-too-large:erpsql01").consequence.endswith("to make room, and EXCH02 stays offline.")
     assert _found(report, "vm-too-large:erpsql01").title == "ERPSQL01 only fails over at the cost of other VMs"
@@ -162,7 +163,8 @@ def test_accepted_risk_is_open_again_once_it_is_more_serious() -> None:
 def test_since_tells_new_and_gone_findings_and_the_changes() -> None:
     both = first_look(Cluster(with_lab_settings(_record("december"), _record("november"))))
     given = first_look(Cluster(_record("december")), since=_record("november").readings.own)
-    assert both.since is not None and both.since == given.since and _november().since is None
+    assert both.since is not None and both.since == given.since
+    assert first_look(Cluster(_record("november"))).since is None
     assert [finding.title for finding in both.findings if finding.is_new] == ["Drive 4 of HV02 has failed"]
     assert "HV03 lacks the update KB5046615" in both.since.gone
     lines = [line.text for line in both.since.lines]
