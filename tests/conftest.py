@@ -33,6 +33,15 @@ ORDER = (
 
 
 @pytest.fixture
+def monkeypatch(monkeypatch: pytest.MonkeyPatch) -> Iterator[pytest.MonkeyPatch]:
+    """A test that patches something shares no kept results with other tests."""
+    from tests.harness.kept_results import calculate_anew  # noqa: PLC0415  after the folder for compiled files is set
+
+    with calculate_anew():
+        yield monkeypatch
+
+
+@pytest.fixture
 def first_sample(monkeypatch: pytest.MonkeyPatch) -> None:
     """The sample `article-lab`, asked for by its name, is the unchanging lab of `first_lab`."""
     from tests.harness.clusters.first_lab import replace_article_sample  # noqa: PLC0415  brings the whole exchange along

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.lab.importing.inventory import import_inventory
+from tests.harness.inventories.kept_imports import import_once
 
 GB = 2**30
 _NODES = ("HV1", "HV2", "HV3")
@@ -63,7 +63,7 @@ def barely_read_record(folder: Path, inventory: dict[str, Any] | None = None) ->
     """Return the imported cluster, of `barely_read` or of a changed copy."""
     path = folder / "barely-read.json"
     path.write_text(json.dumps(inventory or barely_read()), encoding="utf-8")
-    return import_inventory(path).record
+    return import_once(path).record
 
 
 def _id(vm: _Vm) -> str:

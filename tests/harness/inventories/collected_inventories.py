@@ -9,8 +9,8 @@ from typing import Any
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.inventory.format.properties import properties
-from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.incidents.imported_logs import with_logged_faults
+from tests.harness.inventories.kept_imports import read_once
 
 Json = dict[str, Any]
 DATA = Path(__file__).parents[2] / "exchange" / "data"
@@ -54,7 +54,7 @@ def cluster_of(inventory: Json, folder: Path) -> Cluster:
     """Write an inventory into a folder, and return the cluster that is read from it."""
     path = folder / "inventory.json"
     path.write_text(json.dumps(inventory), encoding="utf-8")
-    return Cluster(with_logged_faults(read_inventory(path).record))
+    return Cluster(with_logged_faults(read_once(path).record))
 
 
 def without_a_row(inventory: Json) -> set[str]:

@@ -10,7 +10,7 @@ from typing import Any
 
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.imported import ImportedInventory
-from hvgui.lab.importing.inventory import import_inventory
+from tests.harness.inventories.kept_imports import import_once
 
 READ_AT = datetime(2026, 11, 25, 8, tzinfo=UTC)
 LOGICAL = 64
@@ -103,7 +103,7 @@ def migration(number: int, began: datetime, seconds: float, end: int = 20415, so
 def imported(value: dict[str, Any], folder: Path) -> ImportedInventory:
     path = folder / "inventory.json"
     path.write_text(json.dumps(value), encoding="utf-8")
-    return import_inventory(path)
+    return import_once(path)
 
 
 def findings_with(result: ImportedInventory, text: str) -> list[str]:

@@ -9,7 +9,7 @@ from typing import Any
 from made_up.one_host import desktop, server
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.exchange.inventory.reading import read_inventory
+from tests.harness.inventories.kept_imports import read_once
 
 __all__ = ["desktop", "half_read", "host_file", "host_record", "server"]
 
@@ -32,7 +32,7 @@ def half_read(inventory: Json) -> Json:
 def host_record(inventory: Json | None = None) -> ClusterRecord:
     """Return the record of an inventory, by default that of `server()`."""
     content = json.dumps(inventory or server()).encode()
-    return read_inventory(Path("host.json"), content=content).record
+    return read_once(Path("host.json"), content=content).record
 
 
 def host_file(folder: Path, inventory: Json | None = None) -> Path:

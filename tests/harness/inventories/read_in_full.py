@@ -8,6 +8,7 @@ from typing import Any
 
 from hvgui import Lab
 from hvgui.cluster.values.units import GIB, MIB
+from tests.harness.inventories.kept_imports import import_once
 
 Json = dict[str, Any]
 NODES = ("OAK", "ELM", "YEW")
@@ -64,7 +65,7 @@ def disk_entry(path: str, location: int = 0, **more: object) -> Json:
 def imported(inventory: Json, folder: Path) -> Lab:
     path = folder / "grove.json"
     path.write_text(json.dumps(inventory), encoding="utf-8")
-    return Lab.inventory(path)
+    return Lab._built(import_once(path).record)
 
 
 def _host(number: int, name: str, memory_gib: int, cores: int) -> Json:

@@ -36,6 +36,7 @@ from hvgui.requests.storage.correct_speed_and_space import CorrectSanSpeed
 from tests.harness.inventories.broken_chains import give_checkpoints
 from tests.harness.inventories.collected_inventories import collected_by
 from tests.harness.inventories.read_in_full import disk_entry, full_inventory, vm_in
+from tests.harness.kept_results import calculate_anew
 from tests.harness.long_form import short_or_long
 
 Json = dict[str, Any]
@@ -133,7 +134,7 @@ def _only_in(own: list[Shown], other: list[Shown]) -> Iterator[Shown]:
 def other_stand_ins(keeping: Iterable[str] = ()) -> Iterator[None]:
     """Replace the table of stand-ins in this process, except for some."""
     replaced = {name: value for name, value in OTHER_STAND_INS.items() if name not in keeping}
-    with contextlib.ExitStack() as patches:
+    with calculate_anew(), contextlib.ExitStack() as patches:
         patches.enter_context(mock.patch.multiple(StandIns, **replaced))
         if HARDWARE_DEFAULTS not in keeping:
             patches.enter_context(mock.patch("hvgui.lab.importing.inventory.finished", _with_other_defaults))

@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.quorum import with_assigned_votes
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.inventory.format.properties import Absence, properties
-from hvgui.exchange.inventory.reading import read_inventory
+from tests.harness.inventories.kept_imports import read_once
 
 Json = dict[str, Any]
 NODES = ("PINE", "FIR")
@@ -249,7 +249,7 @@ def with_failed_query(inventory: Json, vm_number: int, query: str, key: str) -> 
 
 def cluster_of(inventory: Json) -> Cluster:
     """Return the cluster of an inventory, without a file."""
-    record = read_inventory(Path("wood.json"), content=json.dumps(inventory).encode()).record
+    record = read_once(Path("wood.json"), content=json.dumps(inventory).encode()).record
     return with_assigned_votes(Cluster(record))
 
 

@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 from made_up.cluster import Json
 from msgspec.structs import replace
 
-from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
@@ -19,6 +18,7 @@ from hvgui.requests.checks.disk_plan import ExistingDisk, NewDisk
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from hvgui.requests.vms.lifecycle import SaveVm
+from tests.harness.inventories.kept_imports import load_lab
 from tests.harness.inventories.realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory
 
 Spoil = Callable[[Json], None]
@@ -32,7 +32,7 @@ class Grove:
         content = realistic_inventory()
         if spoil is not None:
             spoil(content)
-        self.lab = Lab.load(write_realistic_inventory(folder, content))
+        self.lab = load_lab(write_realistic_inventory(folder, content))
 
     @property
     def cluster(self) -> Cluster:

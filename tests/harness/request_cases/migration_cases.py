@@ -14,6 +14,7 @@ from hvgui import Lab
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.requests.migration.live_migration import LiveMigrate
+from tests.harness.inventories.kept_imports import load_lab
 from tests.harness.inventories.realistic_inventory import (
     host_entry,
     realistic_inventory,
@@ -45,7 +46,7 @@ class MigrationCase(NamedTuple):
         return content
 
     def lab(self, folder: Path) -> Lab:
-        lab = Lab.load(write_realistic_inventory(folder, self.inventory()))
+        lab = load_lab(write_realistic_inventory(folder, self.inventory()))
         if self.is_busy:
             lab.ask(LiveMigrate(WEB, ELM))
         return lab

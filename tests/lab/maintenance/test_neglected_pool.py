@@ -17,13 +17,14 @@ from hvgui.lab.health.check import first_look
 from hvgui.lab.health.trial import carry_out
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.simulation.maintenance import LabMaintenancePlan
+from tests.harness.inventories.kept_imports import load_lab
 
 INVENTORY = Path(__file__).parents[2] / "data" / "inventories" / "neglected-pool.json"
 
 
 @pytest.fixture(scope="module")
 def plan() -> LabMaintenancePlan:
-    return Lab.load(INVENTORY).plan_maintenance(start="Tue 00:30", end="Tue 03:55", seeds=1)
+    return load_lab(INVENTORY).plan_maintenance(start="Tue 00:30", end="Tue 03:55", seeds=1)
 
 
 def _about(plan: LabMaintenancePlan, words: str) -> tuple[str, list[str]]:
@@ -58,7 +59,7 @@ def test_wait_for_repairs_that_the_history_has_forgotten_still_counts(plan: LabM
 
 
 def test_health_names_every_vm_at_risk_the_two_copies_and_what_the_witness_is_for() -> None:
-    report = first_look(Lab.load(INVENTORY).world.cluster)
+    report = first_look(load_lab(INVENTORY).world.cluster)
     findings = {finding.kind: finding for finding in report.findings}
     assert report.cards[0].answer == "3 VMs can stay offline"
     assert findings["two-copies"].title == "Scratch has only two copies"
@@ -66,14 +67,14 @@ def test_health_names_every_vm_at_risk_the_two_copies_and_what_the_witness_is_fo
 
 
 def test_vms_of_a_node_that_has_just_failed_need_no_manual_start() -> None:
-    world = Lab.load(INVENTORY).world
+    world = load_lab(INVENTORY).world
     run.apply(world, CrashNode(NodeId(0)), Silent())
     findings = {finding.kind: finding for finding in first_look(world.cluster).findings}
     assert findings["vms-unavailable"].fix.advice == "Wait for the failover, or bring back BRK-N1."
 
 
 def test_second_failure_is_blamed_on_the_offline_pool() -> None:
-    world = Lab.load(INVENTORY).world
+    world = load_lab(INVENTORY).world
     alone = next(vm for vm in world.cluster.vms.values() if vm.name == "APP07")
     world.cluster.put(replace(alone, highly_available=False))
     carry_out(world, [CrashNode(NodeId(0))])
