@@ -426,7 +426,11 @@ def _with_shared_corners(curves: Sequence[Curve], lines: Sequence[Line]) -> tupl
         times, values = aligned[upper]
         if np.array_equal(lower_times, times):
             continue
-        corners = np.setdiff1d(lower_times.clip(times[0], times[-1]), times)
+        # Both are sorted. `np.setdiff1d` would sort them again, and hold up its first frame with an import.
+        corners = lower_times.clip(times[0], times[-1])
+        is_missing = times.take(times.searchsorted(corners), mode="clip") != corners
+        is_missing[1:] &= corners[1:] != corners[:-1]
+        corners = corners[is_missing]
         places = times.searchsorted(corners)
         heights = np.interp(corners, times, values)
         aligned[upper] = (np.insert(times, places, corners), np.insert(values, places, heights))
