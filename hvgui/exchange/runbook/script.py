@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.runbook.library import for_host, library_text, library_texts
+from hvgui.exchange.runbook.library import for_host, library_text, qualified_library
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepCode, StepForecast
 from hvgui.exchange.runbook.plan_text import by_hand_sentences, dependency_sentences, interruption_sentences
 from hvgui.exchange.runbook.timed_commands import timed_run
@@ -72,12 +72,11 @@ def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
         "\n".join(_parameters(runbook)),
         steps,
         "\n".join(("function Invoke-Preflight {", *(f"    {line}" for line in runbook.preflight), "}")),
-        *library_texts(
-            has_modules=runbook.has_modules, is_standalone=runbook.is_standalone, is_desktop=runbook.is_desktop
-        ),
-        "Start-Runbook",
     ]
-    return qualified("\n\n".join(parts)) + "\n"
+    library = qualified_library(
+        has_modules=runbook.has_modules, is_standalone=runbook.is_standalone, is_desktop=runbook.is_desktop
+    )
+    return "\n\n".join((qualified("\n\n".join(parts)), *library, "Start-Runbook")) + "\n"
 
 
 def single_step_script(
@@ -99,11 +98,11 @@ def single_step_script(
         "$ConfirmPreference, $global:ErrorActionPreference = 'None', 'Stop'",
         *_imports(needs_old_module=needs_old_module, is_standalone=is_standalone),
     )
-    library = library_texts("single.ps1", has_modules=True, is_standalone=is_standalone, is_desktop=is_desktop)
+    library = qualified_library("single.ps1", has_modules=True, is_standalone=is_standalone, is_desktop=is_desktop)
     call = "\n".join(_step(step, 0.0))
     if is_standalone:
         call = for_host(call)
-    return qualified("\n".join((*head, *library, call))) + "\n"
+    return "\n".join((qualified("\n".join(head)), *library, qualified(call))) + "\n"
 
 
 def assignments(step: RunbookStep, values: Mapping[str, str]) -> tuple[str, ...]:
