@@ -155,8 +155,12 @@ def _lacking(entry: PsObject | None, properties: _Properties) -> frozenset[str]:
 
 
 def _has(entry: PsObject, names: tuple[str, ...]) -> bool:
-    paths = (name.rpartition(".") for name in names)
-    return any((entry.child(table) if table else entry).has(name) for table, _, name in paths)
+    for path in names:
+        table, _, name = path.rpartition(".")
+        owner = entry.child(table) if table else entry
+        if owner.has(name):
+            return True
+    return False
 
 
 def _gaps_of_hosts(hosts: Mapping[str, PsObject]) -> frozenset[str]:

@@ -344,8 +344,8 @@ class PsObject:
         """Return the first of these properties that exists and isn't null. Names are case-insensitive."""
         for name in names:
             key = self._keys.get(name.lower())
-            if key is not None and self._values[key] is not None:
-                return self._values[key]
+            if key is not None and (value := self._values[key]) is not None:
+                return value
         return None
 
     def has(self, *names: str) -> bool:
@@ -358,7 +358,8 @@ class PsObject:
 
     def text(self, *names: str, longest: int = LONGEST_NAME) -> str:
         """Return a property as text; empty where it is missing."""
-        return clean_text(self.raw(*names), longest)
+        value = self.raw(*names)
+        return "" if value is None else clean_text(value, longest)
 
     def number(self, *names: str) -> float | None:
         """Return a property as a number."""
@@ -437,7 +438,7 @@ class PsObject:
 
     def objects(self, *names: str) -> Iterator[PsObject]:
         """Return a property as a list of objects. Entries that aren't objects become findings."""
-        yield from objects_in(self.raw(*names), f"{self.where}.{names[0]}", self._findings)
+        return objects_in(self.raw(*names), f"{self.where}.{names[0]}", self._findings)
 
     def quiet_objects(self, name: str) -> Iterator[PsObject]:
         """Like `objects`, but without findings. It's for properties that have already been read once."""
@@ -463,8 +464,8 @@ class PsObject:
 
     def names(self, *names: str, longest: int = LONGEST_NAME) -> tuple[str, ...]:
         """Return a property as a list of names."""
-        texts = (clean_text(value, longest) for value in as_list(self.raw(*names)))
-        return tuple(text for text in texts if text)
+        texts = [clean_text(value, longest) for value in as_list(self.raw(*names))]
+        return tuple(filter(None, texts))
 
     def property_names(self) -> tuple[str, ...]:
         """Return the names of all properties."""
@@ -485,6 +486,8 @@ class PsObject:
 
 def objects_in(value: Value, where: str, findings: Findings) -> Iterator[PsObject]:
     """Return the objects in a list. Other entries become findings."""
+    if value is None:  # Most of the lists that are asked for are absent.
+        return
     for row, entry in enumerate(flat_list(value)):
         if isinstance(entry, dict):
             yield PsObject(entry, f"{where}[{row}]", findings)

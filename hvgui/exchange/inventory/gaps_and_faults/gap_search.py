@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cache, cached_property
 
 from msgspec.structs import replace
 
@@ -43,6 +43,7 @@ from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObje
 from hvgui.exchange.inventory.format.properties import (
     Absence,
     FailedQuery,
+    InventoryProperty,
     bad_states,
     entries_at,
     failed_queries,
@@ -142,6 +143,7 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search = _GapSearch(cluster, parts)
     search.add_failed_queries()
     search.add_missing_objects()
+    search.add_empty_disk_lists()
     search.add_broken_chains()
     search.add_absent_properties()
     search.add_volume_accesses()
@@ -156,6 +158,16 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search.add_uncertainties(findings.uncertainties)
     search.add_unseen_local_checkpoints()
     return FactGaps(tuple(search.gaps()), is_recorded=True, absent=tuple(search.absent_settings()), is_by_object=True)
+
+
+@cache
+def _properties_with_gaps() -> list[tuple[str, InventoryProperty, Topic]]:
+    """Return the path, row and topic of each property whose absence is a gap."""
+    return [
+        (path, row, row.topic)
+        for path, row in properties().items()
+        if row.topic is not None and row.absent is not None and row.absent.is_gap
+    ]
 
 
 def _with_notes(topic: Topic, cause: GapCause, notes: Sequence[str], scope: _Scope | None = None) -> FactGap:
@@ -369,16 +381,14 @@ class _GapSearch:
     def add_absent_properties(self) -> None:
         """Add the properties that objects lack. One that wasn't asked of any object is a gap without objects."""
         collector = self._root.text("collector")
-        for path, row in properties().items():
-            if row.topic is None or row.absent is None or not row.absent.is_gap:
-                continue
+        for path, row, topic in _properties_with_gaps():
             if collector == WRITTEN_BY_HVGUI and path in _ONLY_WRITTEN_IF_SET:
                 continue
             is_essential = row.absent is Absence.ESSENTIAL or (row.always and collector.startswith(_COLLECTOR))
             if is_essential:
-                self._add_essential(path, row.topic)
+                self._add_essential(path, topic)
             elif is_in_release(row, self._cluster.profile):
-                self._add_unasked(path, row.topic)
+                self._add_unasked(path, topic)
 
     def _add_essential(self, path: str, topic: Topic) -> None:
         section = path.partition(".")[0]
@@ -395,6 +405,8 @@ class _GapSearch:
                 self._add(topic, GapCause.NOT_ASKED, _Scope())
             return
         lack = self._absences.of(path, self._could_have(path))
+        if not lack.objects:
+            return
         is_unknown = self._test_for_unknown(topic)
         if topic is Topic.LINK_SPEEDS:
             is_unknown = self._has_assumed_link
@@ -573,6 +585,18 @@ class _GapSearch:
             self._add(Topic.VOLUMES, missing, _Scope())
         if parts.storage.without_space:
             self._add(Topic.VOLUME_SPACE, missing, _Scope(volumes=parts.storage.without_space))
+
+    def add_empty_disk_lists(self) -> None:
+        """Add the clustered VMs whose empty list of disks may be unread. Their failover depends on those disks."""
+        if self._root.text("collector") == WRITTEN_BY_HVGUI:
+            return  # Its section `gaps` says what wasn't read.
+        unread = []
+        for vm, entry in self._parts.vms.listed.items():
+            is_unconfirmed = entry.raw("HardDrives") == [] and not entry.flag("HasNoHardDrives")
+            if is_unconfirmed and self._cluster.vms[vm].highly_available:
+                unread.append(vm)
+        if unread:
+            self._add(Topic.VM_DISKS, GapCause.MISSING, _Scope(vms=unread))
         if parts.storage.unlisted_shares:
             self._add(Topic.VOLUME_SPACE, GapCause.NOT_ASKED, _Scope(volumes=parts.storage.unlisted_shares))
         if parts.vms.with_unshared_disk:

@@ -51,9 +51,13 @@ class Absences:
             if number not in parts or (not parts[number] and owner in _NEVER_EMPTY):
                 lacking.append(number)
                 continue
-            given = [not inner or is_given(part, name, row) for part in parts[number]]
-            is_anywhere = is_anywhere or any(given)
-            if not all(given):
+            is_lacking = False
+            for part in parts[number]:
+                if not inner or is_given(part, name, row):
+                    is_anywhere = True
+                else:
+                    is_lacking = True
+            if is_lacking:
                 lacking.append(number)
         if (
             lacking
