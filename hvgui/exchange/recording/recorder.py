@@ -47,6 +47,8 @@ from hvgui.exchange.recording.step_records import StepRecord
 MAX_WAITING_BYTES = 32 * MIB
 """The limit for rows that wait in memory while they can't be written. It holds more than a day of 500 VMs."""
 _BUSY_SECONDS = 1.0
+_DURABILITY = ("synchronous = FULL", "fullfsync = ON")
+"""Each commit waits for the disk. On macOS, a plain fsync leaves the last writes in the drive's cache."""
 _CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
 _log = logging.getLogger(__name__)
 
@@ -144,8 +146,7 @@ class RecordingWriter:
         is_new = not connection.execute("PRAGMA page_count").fetchone()[0]
         if not is_new:
             self._resume_existing()
-        # On macOS, a plain fsync leaves the last writes in the drive's cache.
-        for setting in ("synchronous = FULL", "fullfsync = ON", "secure_delete = OFF"):
+        for setting in (*_DURABILITY, "secure_delete = OFF"):
             connection.execute(f"PRAGMA {setting}")
         connection.execute(f"PRAGMA max_page_count = {self._max_bytes // PAGE_BYTES}")
         with self._transaction():

@@ -55,10 +55,15 @@ def calculate_here(session: FollowedSession, work) -> Future:
     second = session.follower.clock.in_ns(last.reading.time_ms) // 10**9
     answer = Future()
     try:
-        answer.set_result(work(_saved_moment(last.record, second), lambda _: None))
+        answer.set_result(result_of(work, _saved_moment(last.record, second)))
     except Exception as error:  # noqa: BLE001
         answer.set_exception(error)
     return answer
+
+
+def result_of(work, state: bytes):
+    """Return what a worker would calculate from a saved state."""
+    return work(state, lambda _: None)
 
 
 def _saved_moment(record: ClusterRecord, second: int) -> bytes:
