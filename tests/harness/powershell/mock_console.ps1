@@ -1,10 +1,22 @@
 # A console into which text is pasted. mock_server.ps1 calls it.
 
+function Get-OuterBlocks([string] $Text) {
+    # The extents of the outermost script blocks. A text with errors has none that could be trusted.
+    $errors = $null
+    $whole = [Management.Automation.Language.Parser]::ParseInput($Text, [ref] $null, [ref] $errors)
+    if ($errors) { return }
+    $whole.FindAll({ $args[0] -is [Management.Automation.Language.ScriptBlockExpressionAst] }, $false).Extent
+}
+
 function Split-Pasted([string] $Text) {
     # A console reads lines until they are a whole statement, runs that, and goes on with the next line.
-    $statement = ''
+    $statement, $offset = '', 0
+    $blocks = @(Get-OuterBlocks $Text)
     foreach ($line in $Text -split "`n") {
         $statement += "$line`n"
+        $offset += $line.Length + 1
+        # No statement ends inside a block, and parsing it again for each of its lines takes seconds.
+        if ($blocks.Where({ $_.StartOffset -lt $offset -and $offset -lt $_.EndOffset })) { continue }
         $errors = $null
         $null = [Management.Automation.Language.Parser]::ParseInput($statement, [ref] $null, [ref] $errors)
         if (@($errors).Where({ $_.IncompleteInput })) { continue }
