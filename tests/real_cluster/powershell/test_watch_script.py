@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import re
 from collections.abc import Iterator
@@ -94,9 +95,24 @@ OUTSIDE_THE_EXTRACT = {
 
 
 def nodes_of(node: tree_sitter.Node) -> Iterator[tree_sitter.Node]:
-    yield node
-    for child in node.children:
-        yield from nodes_of(child)
+    waiting = [node]
+    while waiting:
+        node = waiting.pop()
+        yield node
+        waiting += reversed(node.children)
+
+
+def text_of(node: tree_sitter.Node) -> str:
+    return (node.text or b"").decode().strip()
+
+
+@functools.cache
+def is_harmless(kind: str) -> bool:
+    """Return whether a kind of node can't change anything, whatever its text is."""
+    is_judged_by_text = kind in ("command", "invokation_expression", "type_spec", "assignment_expression")
+    return not (
+        is_judged_by_text or re.search("redirection|invokation_operator|foreach_expression|crement|class_", kind)
+    )
 
 
 def forbidden_in(script: str) -> list[str]:
@@ -104,7 +120,9 @@ def forbidden_in(script: str) -> list[str]:
     root = tree_sitter.Parser(tree_sitter.Language(tree_sitter_powershell.language())).parse(script.encode()).root_node
     forbidden = ["a syntax error"] if root.has_error else []
     for node in nodes_of(root):
-        text = (node.text or b"").decode().strip()
+        if is_harmless(node.type):
+            continue
+        text = text_of(node)
         match node.type:
             case "command":
                 is_known = any(re.fullmatch(whole, text, re.DOTALL) for whole in WHOLE_COMMANDS)
@@ -115,13 +133,13 @@ def forbidden_in(script: str) -> list[str]:
             case "type_spec":
                 is_allowed = text in TYPES
             case "assignment_expression":
-                target, _, value = ((child.text or b"").decode().strip() for child in node.children[:3])
+                target, _, value = map(text_of, node.children[:3])
                 is_block = value.startswith("{") and value.endswith("}")
                 is_allowed = ASSIGNED.fullmatch(target) is not None and (target.lower() != "$answerer" or is_block)
             case "redirection" | "merging_redirection_operator":
                 is_allowed = text == "2>&1"
-            case kind:
-                is_allowed = not re.search("redirection|invokation_operator|foreach_expression|crement|class_", kind)
+            case _:
+                is_allowed = False
         if not is_allowed:
             forbidden.append(text[:60])
     return forbidden
