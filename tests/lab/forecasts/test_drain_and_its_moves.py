@@ -7,6 +7,7 @@ import pytest
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.verdict import Failure
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world
 from hvgui.lab.forecasts.forecast import forecast
@@ -14,6 +15,7 @@ from hvgui.requests.core.problems import NOT_READ
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.verdicts.failures import FailureVerdicts
 from tests.harness.inventories.withheld_facts import ABSENT, RUNNING_VM, Fact, all_facts, cluster_of
 
 SOURCE = NodeId(0)
@@ -34,6 +36,10 @@ def test_empty_list_of_disks_leaves_every_kind_of_move_unknown_unless_it_was_rea
         assert any(problem.code == NOT_READ for problem in request.check(cluster)) is not is_read
     rating = forecast(new_world(cluster.record()), DrainNode(SOURCE)).brief.rating
     assert rating is (Rating.GOOD if is_read else Rating.UNKNOWN)
+    # A failover is a move too, but only the failure of the VM's own node causes one.
+    verdicts = FailureVerdicts(cluster)
+    assert bool(verdicts.doubts_on(Failure((SOURCE,)))) is not is_read
+    assert not verdicts.doubts_on(Failure((TARGET,)))
 
 
 @pytest.mark.thorough

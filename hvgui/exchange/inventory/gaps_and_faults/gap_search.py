@@ -585,6 +585,13 @@ class _GapSearch:
             self._add(Topic.VOLUMES, missing, _Scope())
         if parts.storage.without_space:
             self._add(Topic.VOLUME_SPACE, missing, _Scope(volumes=parts.storage.without_space))
+        if parts.storage.unlisted_shares:
+            self._add(Topic.VOLUME_SPACE, GapCause.NOT_ASKED, _Scope(volumes=parts.storage.unlisted_shares))
+        if parts.vms.with_unshared_disk:
+            self._add(Topic.UNSHARED_DISKS, missing, _Scope(vms=parts.vms.with_unshared_disk))
+        for number, host in self._entries["hosts"].items():
+            if bad_states(host.child("VMHost"), "hosts.VMHost.VirtualMachineMigrationEnabled"):
+                self._add(Topic.LIVE_MIGRATION, missing, _Scope(nodes=(number,)))
 
     def add_empty_disk_lists(self) -> None:
         """Add the clustered VMs whose empty list of disks may be unread. Their failover depends on those disks."""
@@ -597,13 +604,6 @@ class _GapSearch:
                 unread.append(vm)
         if unread:
             self._add(Topic.VM_DISKS, GapCause.MISSING, _Scope(vms=unread))
-        if parts.storage.unlisted_shares:
-            self._add(Topic.VOLUME_SPACE, GapCause.NOT_ASKED, _Scope(volumes=parts.storage.unlisted_shares))
-        if parts.vms.with_unshared_disk:
-            self._add(Topic.UNSHARED_DISKS, missing, _Scope(vms=parts.vms.with_unshared_disk))
-        for number, host in self._entries["hosts"].items():
-            if bad_states(host.child("VMHost"), "hosts.VMHost.VirtualMachineMigrationEnabled"):
-                self._add(Topic.LIVE_MIGRATION, missing, _Scope(nodes=(number,)))
 
     def add_broken_chains(self) -> None:
         """Add the VMs that may not start, because a file of theirs couldn't be opened."""
