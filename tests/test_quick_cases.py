@@ -64,6 +64,12 @@ def test_only_the_cases_that_are_not_named_are_thorough(tmp_path: Path) -> None:
     assert re.findall(r"::(.*)", printed) == ["test_release[2016]", "test_release[2022]"]
 
 
+def test_quick_run_does_not_create_the_cases_of_a_thorough_test(tmp_path: Path) -> None:
+    sweep = "import pytest\n@pytest.mark.thorough\n@pytest.mark.parametrize('n', range(50))\ndef test_seed(n): ..."
+    (tmp_path / "test_seeds.py").write_text(sweep)
+    assert "2/5 tests collected" in collected(tmp_path, "'2025'")
+
+
 def test_name_of_no_case_is_an_error(tmp_path: Path) -> None:
     assert "test_release has no case '2019'." in collected(tmp_path, "'2025', '2019'")
 

@@ -9,6 +9,7 @@ or sample costs CI little. Mark a thorough test of several seconds `release` you
 
 from __future__ import annotations
 
+import inspect
 import os
 from collections.abc import Generator
 from fnmatch import fnmatchcase
@@ -56,6 +57,15 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
         terminalreporter.write_line(
             "The thorough tests were left out. Run them with `pytest -m thorough`, or all tests with `pytest tests`."
         )
+
+
+@pytest.hookimpl(specname="pytest_pycollect_makeitem", tryfirst=True)
+def pytest_leave_out_thorough_test(collector: pytest.Collector, obj: object) -> list[pytest.Item] | None:
+    """Don't create the cases of a thorough test in a quick run. Each process would create thousands in vain."""
+    if collector.config.option.markexpr != "not thorough" or not inspect.isfunction(obj):
+        return None
+    marks = (*getattr(obj, "pytestmark", ()), *collector.iter_markers())
+    return [] if any(mark.name == "thorough" for mark in marks) else None
 
 
 @pytest.hookimpl(wrapper=True)

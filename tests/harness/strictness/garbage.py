@@ -6,8 +6,8 @@ import gc
 
 _NEW_OBJECTS = 20_000
 """Python collects after this many new objects. Its default costs a tenth of the time of some tests."""
-_ALL_EVERY = 100
-"""Counted in tests that draw windows."""
+_ALL_EVERY = 400
+"""Counted in tests that draw windows. Such a collection takes most of a second."""
 
 
 class Garbage:
