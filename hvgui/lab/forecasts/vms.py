@@ -20,6 +20,7 @@ from hvgui.engine import run
 from hvgui.engine.dynamic_memory import demand_of
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.forecasts.cluster_wide import affects_whole_cluster
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
 from hvgui.lab.forecasts.guessed_times import doubt_of
 from hvgui.lab.messages.frames import MemoryCourse, SnapshotForecast
@@ -44,9 +45,9 @@ _MAX_SECONDS = 1.0
 
 
 class MemoryRecorder(Recorder):
-    """Records the memory of one node's VMs for a minute."""
+    """Records the memory of one node's VMs for a minute. `may_skip`: the engine may jump over quiet seconds."""
 
-    def __init__(self, world: World, node: NodeId | None, vm: VmId | None) -> None:
+    def __init__(self, world: World, node: NodeId | None, vm: VmId | None, *, may_skip: bool = False) -> None:
         super().__init__()
         self._node = node
         self._vm = vm
@@ -55,6 +56,8 @@ class MemoryRecorder(Recorder):
         self._times: list[float] = []
         self._rows: list[list[int]] = []
         self._demands: list[float] = []
+        self.ignores_progress = may_skip
+        self.every_seconds = 0 if may_skip else 1
 
     def tick(self, world: World) -> None:
         """Record the memory of this moment."""
@@ -85,7 +88,8 @@ def recorder_for(world: World, request: Request) -> MemoryRecorder:
         vm = world.cluster.vms.get(request.vm)
         if vm is not None:
             return MemoryRecorder(world, vm.owner, vm.id)
-    return MemoryRecorder(world, None, None)
+    # Whether the whole cluster has come to rest is checked in each second. Other requests end with their task.
+    return MemoryRecorder(world, None, None, may_skip=not affects_whole_cluster(request))
 
 
 def memory_forecast_text(cluster: Cluster, course: MemoryCourse) -> tuple[tuple[VmId, int, float], ...]:

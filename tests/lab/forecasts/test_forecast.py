@@ -129,6 +129,29 @@ def test_other_random_outcomes_stay_within_the_range(record: ClusterRecord, seed
         assert span.low <= figure <= span.high
 
 
+@pytest.mark.quick_cases("live")
+@pytest.mark.parametrize(
+    "request_",
+    [MIGRATE, ShutDownVm(VmId(0)), PauseVm(VmId(0))],
+    ids=["live", "shut-down", "pause"],
+)
+def test_skipping_quiet_seconds_changes_no_forecast(
+    record: ClusterRecord, request_: Request, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    world = at(record, 3.0)
+    steps: list[None] = []
+
+    def forecast_and_steps() -> tuple[Forecast, int]:
+        steps.clear()
+        return forecast(world, request_, runs=1, pause=lambda: steps.append(None), clock=lambda: 0.0), len(steps)
+
+    skipping, fewer_steps = forecast_and_steps()
+    monkeypatch.setattr("hvgui.lab.forecasts.vms.affects_whole_cluster", lambda _: True)
+    each_second, all_steps = forecast_and_steps()
+    assert skipping == each_second
+    assert fewer_steps < all_steps
+
+
 def test_a_guest_that_outruns_the_link_will_not_converge(hard_record: ClusterRecord) -> None:
     world = at(hard_record, 3.0)
     foretold = forecast_of(reduced_state(world, MIGRATE), MIGRATE)
