@@ -19,7 +19,7 @@ from hvgui.cluster.results.validation import (
     ValidationFinding,
     Verdict,
 )
-from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy, open_gaps
+from hvgui.cluster.rules.knowledge.gaps import gap_clause, gap_remedy, open_gaps_on
 from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.verdicts.failures import FailureVerdicts
@@ -80,7 +80,7 @@ def never_read(phrase: str) -> Basis:
 
 def read(*topics: Topic) -> Basis:
     """Return the basis for facts that the collector reads, and that a file can lack."""
-    return lambda cluster: [_unknown_fact_of_gap(cluster, gap) for gap in open_gaps(cluster) if gap.topic in topics]
+    return lambda cluster: [_unknown_fact_of_gap(cluster, gap) for gap in open_gaps_on(cluster, topics)]
 
 
 def read_if_asked(*topics: Topic) -> Basis:

@@ -107,6 +107,11 @@ def open_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     return _still_open(cluster, _all_gaps(cluster))
 
 
+def open_gaps_on(cluster: Cluster, topics: Collection[Topic]) -> tuple[FactGap, ...]:
+    """Return the `open_gaps` on some topics, without going through the nodes and VMs of the others."""
+    return _still_open(cluster, (gap for gap in _all_gaps(cluster) if gap.topic in topics))
+
+
 def questions_of(gap: FactGap) -> tuple[Question, ...]:
     """Return the questions that a gap leaves open."""
     if gap.finding_kind in CHECK_OF_KIND:

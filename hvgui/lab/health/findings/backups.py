@@ -10,7 +10,7 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.severity import Urgency
-from hvgui.cluster.rules.knowledge.gaps import open_gaps
+from hvgui.cluster.rules.knowledge.gaps import open_gaps_on
 from hvgui.cluster.rules.vms.protection import (
     RECENT_BACKUP_SECONDS,
     age_text,
@@ -36,7 +36,7 @@ def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
         "Find out why the backups don't finish. Then merge the files of each VM with Merge-VHD while it is off.",
     )
     # A pass-through disk that isn't the cluster's has a finding of its own.
-    explained_vms = {vm for gap in open_gaps(cluster) if gap.topic is Topic.UNSHARED_DISKS for vm in gap.vms}
+    explained_vms = {vm for gap in open_gaps_on(cluster, (Topic.UNSHARED_DISKS,)) for vm in gap.vms}
     yield from one_if_many(
         (_inconsistent_backup_finding(vm) for vm in in_use if vm.id not in explained_vms),
         "{vms} can't be backed up consistently from the host",
