@@ -236,7 +236,7 @@ class AnythingMayHappen(RuleBasedStateMachine):
         """The fork must match the world, and once everything is repaired, every VM that can run must be running."""
         if self.fork is not None:
             assert snapshot(self.fork) == snapshot(self.lab.world)
-        assert settle(self.lab.world, self.lab.sink) == []
+        assert settle(self.lab.world, Recorder()) == []
 
 
 AnythingMayHappen.TestCase.settings = settings(max_examples=short_or_long(4, 8), stateful_step_count=25, deadline=None)

@@ -31,11 +31,12 @@ from hvgui.requests.nodes.servers import NewServer
 from hvgui.requests.storage.pool import CreateVolume, FailDrive, ReplaceDrive, SetRepairSpeed
 from hvgui.simulation.errors import RefusedError
 from tests.harness.engine import chaos_run
+from tests.harness.engine.engine_world import without_metrics
 from tests.harness.engine.pool_labs import pool_record
 
 
 def lab_of(nodes: int = 4, resiliency: Resiliency | None = None, vms: int = 8, **plan: Any) -> Lab:
-    return Lab(pool_record(nodes, resiliency, vms, **plan))
+    return without_metrics(Lab(pool_record(nodes, resiliency, vms, **plan)))
 
 
 def states(lab: Lab) -> set[Health]:

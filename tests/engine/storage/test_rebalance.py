@@ -12,6 +12,7 @@ from hvgui.engine.run import advance_to
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Silent
 from hvgui.requests.nodes.servers import NewServer
+from tests.harness.engine.engine_world import without_metrics
 from tests.harness.engine.pool_labs import pool_record
 
 
@@ -29,7 +30,7 @@ def share_of(lab: Lab, name: str) -> float:
 
 
 def test_new_node_is_empty_and_fills_while_the_volumes_stay_healthy() -> None:
-    lab = grown(Lab(pool_record(3, None, 4)), "NODE4")
+    lab = grown(without_metrics(Lab(pool_record(3, None, 4))), "NODE4")
     assert max_nodes(lab.world.cluster) == 16
     lab.run(minutes=13)
     assert share_of(lab, "NODE4") == 0
@@ -46,7 +47,7 @@ def test_new_node_is_empty_and_fills_while_the_volumes_stay_healthy() -> None:
 
 @pytest.mark.thorough
 def test_rebalance_waits_for_a_missing_node_and_takes_in_more_drives() -> None:
-    lab = grown(Lab(pool_record(3, None, 4)), "NODE4")
+    lab = grown(without_metrics(Lab(pool_record(3, None, 4))), "NODE4")
     lab.run(minutes=18)
     lab.drain("NODE1")
     before = share_of(lab, "NODE4")

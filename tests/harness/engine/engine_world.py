@@ -27,7 +27,7 @@ from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS, nanoseconds
 from hvgui.engine.run import Outcome, advance_to
-from hvgui.engine.state.world import World
+from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.requests.core.request import Request
 from hvgui.simulation import LabOperation, LabTask
 from tests.harness.clusters.small_cluster import CLIENTS, MIGRATION, small_record, small_vm
@@ -68,25 +68,38 @@ def lab_record(*vms: VirtualMachine, nodes: int = 2, profile: Profile = DEFAULT_
     return small_record(vms, nodes, profile)
 
 
-def _disable_metrics(sink: Any) -> None:
-    """Skip the metrics for graphs, which take a quarter of the time of an idle cluster."""
-    sink.figures.wants = lambda _: False
+def without_metrics(lab: hvgui.Lab) -> hvgui.Lab:
+    """Let a lab skip the metrics for graphs, which take a quarter of the time of an idle cluster."""
+    figures: Any = lab.recorder.figures
+    figures.wants = lambda _: False
+    return lab
+
+
+class _OnlyEvents(Silent):
+    """Passes on events and finished tasks. The engine doesn't stop for the samples that nobody takes."""
+
+    def __init__(self, sink: Sink) -> None:
+        self._sink = sink
+
+    def event(self, event: Event) -> None:
+        self._sink.event(event)
+
+    def task_ended(self, task: Task) -> None:
+        self._sink.task_ended(task)
 
 
 class Lab:
     """A lab of the Python API, with shortcuts for tests."""
 
     def __init__(self, record: ClusterRecord, seed: int = 1) -> None:
-        self.api = hvgui.Lab(record, seed)
+        self.api = without_metrics(hvgui.Lab(record, seed))
         self.sink = self.api.recorder
-        _disable_metrics(self.sink)
 
     def fork(self) -> Lab:
         """Return an independent copy that continues from this moment."""
         copy = Lab.__new__(Lab)
-        copy.api = self.api.fork()
+        copy.api = without_metrics(self.api.fork())
         copy.sink = copy.api.recorder
-        _disable_metrics(copy.sink)
         return copy
 
     @property
@@ -117,7 +130,7 @@ class Lab:
 
     def until(self, seconds: float) -> None:
         """Run until this time on the lab's clock."""
-        assert advance_to(self.world, nanoseconds(seconds), self.sink)
+        assert advance_to(self.world, nanoseconds(seconds), _OnlyEvents(self.sink))
 
     def until_quiet(self, max_seconds: float = 10_000.0) -> None:
         """Run until nothing is in progress, and then to the next whole second, when the loads are recalculated."""

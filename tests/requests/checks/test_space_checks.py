@@ -34,6 +34,7 @@ from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
+from tests.harness.engine.engine_world import without_metrics
 from tests.harness.inventories.measured_inventories import guid
 from tests.harness.inventories.places_with_space import FOLDERS, NAMES, free_in, inventory_with, lab_from, place_of_app
 
@@ -154,7 +155,7 @@ def test_request_takes_as_much_of_any_place_as_of_a_volume(kind: str, tmp_path: 
         lab, request = _prepared(kind, place, ROOMY_BYTES, tmp_path)
         home = place_of_app(lab)
         assert run.apply(lab.world, request, Recorder()).accepted
-        lab.run_until_idle()
+        without_metrics(lab).run_until_idle()
         taken_bytes[place] = ROOMY_BYTES - free_in(lab, home)
     assert taken_bytes["volume"]
     assert taken_bytes == dict.fromkeys(FOLDERS, taken_bytes["volume"])
