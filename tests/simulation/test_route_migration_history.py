@@ -23,6 +23,7 @@ from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from tests.harness.inventories.kept_imports import load_lab
 from tests.harness.inventories.measured_inventories import READ_AT, guid, inventory, vm
 
 Json = dict[str, Any]
@@ -69,7 +70,7 @@ class Past:
     def lab(self, folder: Path) -> Lab:
         path = folder / "cluster.json"
         path.write_text(json.dumps(self.content), encoding="utf-8")
-        return Lab.inventory(path)
+        return load_lab(path)
 
 
 def problems_of(lab: Lab, number: int, target: int) -> tuple[Problem, ...]:

@@ -22,6 +22,7 @@ from hvgui.lab.importing.reimport import with_lab_settings
 from hvgui.requests.health.report import HealthFix
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.simulation.named_requests import requests_named
 from tests.harness.inventories.barely_read import barely_read_record
 from tests.harness.inventories.realistic_inventory import write_realistic_inventory
 from tests.harness.request_cases.disk_cases import Grove
@@ -43,11 +44,17 @@ def lab(tmp_path) -> Lab:
     return Grove(tmp_path, with_file_system("CSVFS_NTFS")).lab
 
 
-def moved(lab: Lab):
+def forecast_once(lab: Lab, request: str, **values: object):
+    """Return a forecast from one run. Other seeds hardly change a copy, and each run simulates all its seconds."""
+    (asked,) = requests_named(lab.world.cluster, request, values)
+    return forecast(lab.world, asked, runs=1)
+
+
+def moved(lab: Lab, ask=forecast_once):
     """Return the forecast of a storage migration, and the size of its files."""
     vm = next(vm for vm in lab.vms if vm.name == "ERP")
     volume = next(volume for volume in lab.volumes if all(disk.volume != volume.id for disk in vm.disks))
-    return lab.forecast("move-storage", vm="ERP", volume=volume.name), sum(disk.file_bytes for disk in vm.disks)
+    return ask(lab, "move-storage", vm="ERP", volume=volume.name), sum(disk.file_bytes for disk in vm.disks)
 
 
 def test_only_a_real_san_may_lack_the_space_to_extend_a_volume(lab: Lab) -> None:
@@ -66,7 +73,7 @@ def test_made_up_lab_has_one_time_and_an_exact_blackout() -> None:
 
 
 def test_copy_on_an_unknown_san_covers_the_published_speeds(lab: Lab) -> None:
-    answer, size_bytes = moved(lab)
+    answer, size_bytes = moved(lab, Lab.forecast)
     assert answer.time_range.guess is Guess.STORAGE_SPEED
     assert answer.duration_seconds.high == pytest.approx(size_bytes / 25e6)
     assert answer.duration_seconds.low <= size_bytes / 600e6
@@ -210,7 +217,8 @@ def test_storage_migration_beside_another_job_teaches_nothing(lab: Lab) -> None:
 
 
 def fixed_disk(lab: Lab, size: str = "20 GB", volume: str = "Volume1"):
-    return lab.forecast("add-disks", vm="ERP", disks=[{**FIXED_DISK[0], "size": size, "volume": volume}]).time_range
+    disk = {**FIXED_DISK[0], "size": size, "volume": volume}
+    return forecast_once(lab, "add-disks", vm="ERP", disks=[disk]).time_range
 
 
 @pytest.mark.parametrize("has_odx", [None, True, False])

@@ -24,6 +24,7 @@ from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.migration.live_migration import LiveMigrate
+from tests.harness.inventories.kept_imports import load_lab
 from tests.harness.inventories.measured_inventories import READ_AT, inventory, migration, vm
 
 Json = dict[str, Any]
@@ -36,7 +37,7 @@ BAD: Move = (300.0, 48.0)
 def lab_of(content: Json, folder: Path) -> Lab:
     path = folder / "cluster.json"
     path.write_text(json.dumps(content), encoding="utf-8")
-    return Lab.inventory(path)
+    return load_lab(path)
 
 
 def with_past(own_moves: Sequence[Move], other_moves: int, days_ago: int = 8) -> Json:

@@ -38,7 +38,8 @@ def _counted(world: World, requests: list[Request]) -> tuple[Counter[str], Recor
     calls, sink = Counter[str](), Recorder()
 
     def count(frame: FrameType, event: str, _argument: object) -> None:
-        calls[frame.f_code.co_qualname] += event == "call"
+        if event == "call":
+            calls[frame.f_code.co_qualname] += 1
 
     advance_to(world, NANOSECONDS, sink)
     before = sys.getprofile()

@@ -24,7 +24,15 @@ from hvgui.lab.capacity.options import apply_stages, capacity_options, finished_
 from hvgui.lab.capacity.report import CapacityError, capacity_report
 from hvgui.lab.capacity.right_sizing import needed_processors, percentile_95, right_sizing, shrink_requests
 from hvgui.lab.health.check import check_health
-from hvgui.requests.capacity_options import DrivesOption, MemoryOption, NewVmsOption, NodesOption, ReplacementOption
+from hvgui.requests.capacity_options import (
+    CapacityOption,
+    DrivesOption,
+    MemoryOption,
+    NewVmsOption,
+    NodesOption,
+    OptionWish,
+    ReplacementOption,
+)
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.vms.memory_and_processors import ResizeVm
 from tests.harness.answers.capacity_promises import TODAY
@@ -35,6 +43,10 @@ QUESTION = CapacityQuestion(growth_percent=60, today=TODAY)
 
 def _always(value: float) -> Callable[[datetime], float]:
     return lambda _: value
+
+
+def _without_nights(world: World, question: CapacityQuestion, *wishes: OptionWish) -> tuple[CapacityOption, ...]:
+    return option_rows(world, question, wishes, lambda _: None)
 
 
 @pytest.fixture
@@ -132,7 +144,7 @@ def test_memory_that_vms_give_back_in_the_lab_is_no_capacity(tmp_path: Path) -> 
     dynamic = {"DynamicMemoryEnabled": True, "MemoryMinimum": GIB, "MemoryMaximum": 64 * GIB, "MemoryDemand": 8 * GIB}
     vms = [vm(number, f"N{number % 2 + 1}", gib=64, **dynamic) for number in range(4)]
     world = Lab(imported(inventory(*vms), tmp_path).record).world
-    as_it_is, *_, nodes, _ = capacity_options(world, QUESTION)
+    as_it_is, *_, nodes, _ = _without_nights(world, QUESTION)
     assert apply_stages(world, nodes.stages) == ""
     run.advance_to(world, world.now_ns + 600 * 10**9, Silent())
     assert sum(machine.assigned_bytes for machine in world.cluster.vms.values()) < 128 * GIB
@@ -175,7 +187,7 @@ def test_row_names_a_volume_that_is_full_before_its_date(world: World) -> None:
 
 def test_proposals_are_the_smallest_that_last(world: World) -> None:
     wishes = [MemoryOption(768 * GIB), NodesOption(1), DrivesOption()]
-    options = capacity_options(world, replace(QUESTION, months=26), wishes)
+    options = _without_nights(world, replace(QUESTION, months=26), *wishes)
     _, _, memory, nodes, _, less_memory, one_node, drives = options
     assert (memory.title, nodes.title) == ("1.5 TB of memory in each node", "2 more nodes like N2")
     assert [row.runway.lasts(26) for row in (memory, nodes, less_memory, one_node)] == [True, True, False, False]
@@ -184,7 +196,7 @@ def test_proposals_are_the_smallest_that_last(world: World) -> None:
 
 def test_planned_vms_end_the_capacity_on_their_day(world: World) -> None:
     day, question = TODAY + timedelta(60), replace(QUESTION, growth_percent=5)
-    as_it_is, *_, too_many = capacity_options(world, question, [NewVmsOption(2, day=day)])
+    as_it_is, *_, too_many = _without_nights(world, question, NewVmsOption(2, day=day))
     assert (as_it_is.room.vms, as_it_is.runway.lasts(12), too_many.runway.until) == (1, True, day)
     assert too_many.notes[0].endswith("Today there is room for up to 1 with a node down.")
     memory = too_many.resources[0]
@@ -208,7 +220,7 @@ def test_wrong_wish_gets_a_sentence(world: World) -> None:
 
 def test_san_gets_the_storage_that_each_volume_needs(world: World) -> None:
     question = replace(QUESTION, growth_percent=200)
-    as_it_is, *_, storage = capacity_options(world, question)
+    as_it_is, *_, storage = _without_nights(world, question)
     lasts = [row.resources[-1].runway.lasts(24) for row in (as_it_is, storage)]
     assert (storage.title, lasts) == ("2.69 TB more storage for Volume1 (10.5 TB in all)", [False, True])
 

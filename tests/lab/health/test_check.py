@@ -27,6 +27,7 @@ from hvgui.requests.checks.merging import max_merge_bytes
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import AcceptRisk, accept, reopen
 from tests.harness.inventories.imperfect_inventories import write_readings
+from tests.harness.inventories.kept_imports import import_once
 
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 NINE = (
@@ -37,7 +38,7 @@ NINE = (
 
 @cache
 def _record(name: str) -> ClusterRecord:
-    return import_inventory(INVENTORIES / f"{name}.json").record
+    return import_once(INVENTORIES / f"{name}.json").record
 
 
 @cache

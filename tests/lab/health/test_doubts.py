@@ -24,6 +24,7 @@ from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationPr
 from hvgui.requests.failover.quorum import RestoreWitnessShare
 from hvgui.requests.health.report import PATCH_NIGHT, HealthReport
 from hvgui.requests.verdicts.node_statements import quorum_statement
+from tests.harness.inventories.kept_imports import import_once
 
 Json = dict[str, Any]
 Read = Callable[[Callable[[Json], object]], Cluster]
@@ -37,7 +38,7 @@ def read(tmp_path: Path) -> Read:
         content, path = json.loads(SOUND.read_text(encoding="utf-8")), tmp_path / "spoiled.json"
         spoil(content)
         path.write_text(json.dumps(content), encoding="utf-8")
-        return Cluster(import_inventory(path).record)
+        return Cluster(import_once(path).record)
 
     return spoiled
 
