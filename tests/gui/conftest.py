@@ -23,19 +23,26 @@ from hvgui.gui.style.theme import Theme
 from tests.harness.window.mock_session import MockSession
 
 
+@pytest.fixture
+def usual_patches() -> Iterator[pytest.MonkeyPatch]:
+    """For what all these tests patch alike. `monkeypatch` would keep them from sharing `kept_results`."""
+    with pytest.MonkeyPatch.context() as patches:
+        yield patches
+
+
 @pytest.fixture(autouse=True)
-def _without_pacing(monkeypatch: pytest.MonkeyPatch) -> None:
+def _without_pacing(usual_patches: pytest.MonkeyPatch) -> None:
     """Dialogs are there when their command returns, however long that takes. `test_pacing.py` tests the steps."""
-    monkeypatch.setattr(Pacing, "is_on", False)
+    usual_patches.setattr(Pacing, "is_on", False)
 
 
 @pytest.fixture(autouse=True)
-def _at_any_speed(monkeypatch: pytest.MonkeyPatch) -> None:
+def _at_any_speed(usual_patches: pytest.MonkeyPatch) -> None:
     """No work counts as slow, so a slice has the same steps and a view the same answers on every machine."""
-    monkeypatch.setattr(slices, "_FIRST_SECONDS", math.inf)
-    monkeypatch.setattr(slices, "_MAX_SECONDS", math.inf)
-    monkeypatch.setattr(cluster_view, "_SLOW_SECONDS", math.inf)
-    monkeypatch.setattr(health, "_PAUSE_FACTOR", 0)
+    usual_patches.setattr(slices, "_FIRST_SECONDS", math.inf)
+    usual_patches.setattr(slices, "_MAX_SECONDS", math.inf)
+    usual_patches.setattr(cluster_view, "_SLOW_SECONDS", math.inf)
+    usual_patches.setattr(health, "_PAUSE_FACTOR", 0)
 
 
 @pytest.fixture

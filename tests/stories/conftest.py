@@ -34,9 +34,16 @@ from tests.harness.window.newcomer import Newcomer
 from tests.harness.window.user_actions import trigger
 
 
+@pytest.fixture
+def usual_patches() -> Iterator[pytest.MonkeyPatch]:
+    """For what all these tests patch alike. `monkeypatch` would keep them from sharing `kept_results`."""
+    with pytest.MonkeyPatch.context() as patches:
+        yield patches
+
+
 @pytest.fixture(autouse=True)
-def _in_lockstep(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    yield from keep_in_step(monkeypatch)
+def _in_lockstep(usual_patches: pytest.MonkeyPatch) -> Iterator[None]:
+    yield from keep_in_step(usual_patches)
 
 
 @pytest.fixture
@@ -45,26 +52,26 @@ def qtbot(qapp: QApplication, request: pytest.FixtureRequest) -> QtBot:
 
 
 @pytest.fixture(autouse=True)
-def _without_settling(monkeypatch: pytest.MonkeyPatch) -> None:
+def _without_settling(usual_patches: pytest.MonkeyPatch) -> None:
     """Opening a lab would run the garbage collector over all of pytest's objects.
 
     `strictness` does that occasionally.
     """
-    monkeypatch.setattr(GarbageCollector, "settle", lambda _: None)
+    usual_patches.setattr(GarbageCollector, "settle", lambda _: None)
 
 
 @pytest.fixture(autouse=True)
-def _without_waiting_for_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
+def _without_waiting_for_the_disk(usual_patches: pytest.MonkeyPatch) -> None:
     """No story cuts the power. The tests of the lab file and of atomic writes cover that."""
     ask = LabWriter._pragma
-    monkeypatch.setattr(LabWriter, "_pragma", lambda writer, pragma: ask(writer, pragma.replace("= FULL", "= OFF")))
-    monkeypatch.setattr(os, "fsync", lambda _: None)
+    usual_patches.setattr(LabWriter, "_pragma", lambda writer, pragma: ask(writer, pragma.replace("= FULL", "= OFF")))
+    usual_patches.setattr(os, "fsync", lambda _: None)
 
 
 @pytest.fixture(autouse=True)
-def _without_hyper_v(monkeypatch: pytest.MonkeyPatch) -> None:
+def _without_hyper_v(usual_patches: pytest.MonkeyPatch) -> None:
     """The start page is the same on a computer that has it."""
-    monkeypatch.setattr("hvgui.gui.shell.start_page.has_hyper_v", lambda: False)
+    usual_patches.setattr("hvgui.gui.shell.start_page.has_hyper_v", lambda: False)
 
 
 @pytest.fixture
