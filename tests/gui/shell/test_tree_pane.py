@@ -20,12 +20,13 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.panes import tree_pane
 from hvgui.gui.shell.panes.tree_pane import TreePane
 from hvgui.gui.style.theme import Theme
-from hvgui.gui.tables.tree_model import vms_as_mime
+from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime
 from tests.harness.window.mock_session import MockSession
 
 LONG = "ERP production database: accounting and payroll, Amsterdam 2"
@@ -35,6 +36,16 @@ LONG = "ERP production database: accounting and payroll, Amsterdam 2"
 def inventory(window: MainWindow) -> TreePane:
     assert window.panes is not None
     return window.panes.inventory
+
+
+@pytest.fixture
+def lone_pane(qtbot: QtBot, office_facts: ClusterView) -> TreePane:
+    """The pane without the window around it."""
+    pane = TreePane(TreeModel(office_facts, office_facts))
+    qtbot.addWidget(pane)
+    pane.restore()
+    pane.show()
+    return pane
 
 
 def _names(inventory: TreePane, ref: Ref) -> list[str]:
@@ -50,13 +61,11 @@ def _state(inventory: TreePane, ref: Ref) -> tuple[str, str]:
     return cells[1].text, cells[1].tint
 
 
-def _put(window: MainWindow, *records: object) -> None:
-    bridge, panes = window.context.bridge, window.panes
-    assert bridge is not None
-    assert panes is not None
-    bridge.session.put(*records)  # type: ignore[attr-defined]  # the mock's
-    bridge.tick()
-    panes.cluster_view.flush()
+def _put(inventory: TreePane, *records: object) -> None:
+    view = inventory._model.cluster_view
+    view.bridge.session.put(*records)  # type: ignore[attr-defined]  # the mock's
+    view.bridge.tick()
+    view.flush()
 
 
 @pytest.mark.thorough
@@ -83,24 +92,24 @@ def test_filter_looks_in_the_field_that_is_named(
 
 
 def test_long_list_of_nodes_does_not_hide_the_matching_vms(
-    inventory: TreePane, monkeypatch: pytest.MonkeyPatch
+    lone_pane: TreePane, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def is_open(kind: Kind) -> bool:
-        return inventory.tree.isExpanded(inventory._model.index_of_ref(Ref(kind)))
+        return lone_pane.tree.isExpanded(lone_pane._model.index_of_ref(Ref(kind)))
 
-    inventory.line.setText("state:running")
+    lone_pane.line.setText("state:running")
     assert (is_open(Kind.NODES), is_open(Kind.SERVICES)) == (True, True)
     monkeypatch.setattr(tree_pane, "_MAX_ROWS_ABOVE_MATCHES", 2)
-    inventory.line.setText("running")
+    lone_pane.line.setText("running")
     assert (is_open(Kind.NODES), is_open(Kind.SERVICES)) == (False, True)
 
 
-def test_filter_explains_its_fields_and_shortens_its_hint(window: MainWindow, inventory: TreePane) -> None:
-    assert "state:off" in inventory.line.toolTip()
-    inventory.line.resize(400, 28)
-    assert inventory.line.placeholderText() == "Filter by name, node, state or tag"
-    inventory.line.resize(90, 28)
-    assert inventory.line.placeholderText() == "Filter"
+def test_filter_explains_its_fields_and_shortens_its_hint(lone_pane: TreePane) -> None:
+    assert "state:off" in lone_pane.line.toolTip()
+    lone_pane.line.resize(400, 28)
+    assert lone_pane.line.placeholderText() == "Filter by name, node, state or tag"
+    lone_pane.line.resize(90, 28)
+    assert lone_pane.line.placeholderText() == "Filter"
 
 
 def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: TreePane) -> None:
@@ -123,7 +132,7 @@ def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
     splitter = window.panes.area.findChild(QSplitter, "tree and page")
     assert splitter is not None
     assert 240 <= inventory.width() < 320
-    _put(window, msgspec.structs.replace(mock_session.cluster.vms[VmId(0)], name=LONG))
+    _put(inventory, msgspec.structs.replace(mock_session.cluster.vms[VmId(0)], name=LONG))
     assert inventory.width() < 320  # nothing moves by itself
     edge = splitter.handle(1)
     place = QPointF(edge.rect().center())
@@ -138,23 +147,21 @@ def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
     qtbot.waitUntil(lambda: window.panes is not None and window.panes.inventory.width() == 300)
 
 
-def test_groups_show_their_count_and_worst_color(
-    window: MainWindow, inventory: TreePane, mock_session: MockSession
-) -> None:
-    assert _state(inventory, Ref(Kind.SERVICES)) == ("25", Ink.MUTED)
-    assert _state(inventory, Ref(Kind.NODES)) == ("3 up", Ink.MUTED)
-    assert _state(inventory, Ref(Kind.STORAGE)) == ("1", Ink.MUTED)
-    cluster = inventory._model.cluster_view.cluster
-    assert _state(inventory, node_ref(0)) == (str(sum(vm.owner == 0 for vm in cluster.vms.values())), Ink.MUTED)
+def test_groups_show_their_count_and_worst_color(lone_pane: TreePane, mock_session: MockSession) -> None:
+    assert _state(lone_pane, Ref(Kind.SERVICES)) == ("25", Ink.MUTED)
+    assert _state(lone_pane, Ref(Kind.NODES)) == ("3 up", Ink.MUTED)
+    assert _state(lone_pane, Ref(Kind.STORAGE)) == ("1", Ink.MUTED)
+    cluster = lone_pane._model.cluster_view.cluster
+    assert _state(lone_pane, node_ref(0)) == (str(sum(vm.owner == 0 for vm in cluster.vms.values())), Ink.MUTED)
     volume = next(iter(cluster.volumes.values()))
     assert (
-        _state(inventory, Ref(Kind.VOLUME, volume.id))[0][:-2] == f"{100 * volume.used_bytes / volume.size_bytes:.0f}"
+        _state(lone_pane, Ref(Kind.VOLUME, volume.id))[0][:-2] == f"{100 * volume.used_bytes / volume.size_bytes:.0f}"
     )
     node, vm = mock_session.cluster.nodes[NodeId(1)], mock_session.cluster.vms[VmId(0)]
-    _put(window, msgspec.structs.replace(node, state=NodeState.DOWN))
-    _put(window, msgspec.structs.replace(vm, state=VmState.CRITICAL, assigned_bytes=0))
-    assert _state(inventory, Ref(Kind.NODES)) == ("2 of 3 up", Rating.BAD)
-    assert _state(inventory, Ref(Kind.SERVICES)) == ("25", Rating.BAD)
+    _put(lone_pane, msgspec.structs.replace(node, state=NodeState.DOWN))
+    _put(lone_pane, msgspec.structs.replace(vm, state=VmState.CRITICAL, assigned_bytes=0))
+    assert _state(lone_pane, Ref(Kind.NODES)) == ("2 of 3 up", Rating.BAD)
+    assert _state(lone_pane, Ref(Kind.SERVICES)) == ("25", Rating.BAD)
 
 
 def test_cluster_events_show_the_unread_count(
@@ -223,16 +230,14 @@ def test_menu_of_a_selected_row_is_not_that_of_a_row_in_a_table(window: MainWind
     assert not table.selectionModel().hasSelection()
 
 
-def test_long_states_of_nodes_have_short_words_in_the_tree(
-    window: MainWindow, inventory: TreePane, mock_session: MockSession
-) -> None:
+def test_long_states_of_nodes_have_short_words_in_the_tree(lone_pane: TreePane, mock_session: MockSession) -> None:
     node = mock_session.cluster.nodes[NodeId(1)]
-    _put(window, msgspec.structs.replace(node, state=NodeState.ISOLATED))
-    assert _state(inventory, node_ref(1))[0] == "Joining"
+    _put(lone_pane, msgspec.structs.replace(node, state=NodeState.ISOLATED))
+    assert _state(lone_pane, node_ref(1))[0] == "Joining"
     others = (other for other in mock_session.cluster.nodes.values() if other.id != node.id)
     for other in (*others, node):
-        _put(window, msgspec.structs.replace(other, state=NodeState.ISOLATED))
-    assert _state(inventory, node_ref(1)) == ("Waiting for quorum", Rating.WARNING)
+        _put(lone_pane, msgspec.structs.replace(other, state=NodeState.ISOLATED))
+    assert _state(lone_pane, node_ref(1)) == ("Waiting for quorum", Rating.WARNING)
 
 
 @pytest.mark.thorough

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from PySide6.QtTest import QTest
+from PySide6.QtWidgets import QWidget
+from pytestqt.qtbot import QtBot
 
-from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.accessibility import CommandMenu
 
 
-def test_letter_selects_the_next_available_entry_that_begins_with_it(window: MainWindow) -> None:
+def test_letter_selects_the_next_available_entry_that_begins_with_it(qtbot: QtBot) -> None:
+    window = QWidget()
+    qtbot.addWidget(window)
+    window.show()
     menu = CommandMenu("", window)
     for title in ("Pause", "&Save", "Settings", "Start", "R&&D"):
         menu.addAction(title)

@@ -12,8 +12,9 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief, Detail, Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.remarks import not_checked_detail
-from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.widgets import request_review
 from hvgui.gui.widgets.answer_view import AnswerView, DetailLinks
 from hvgui.gui.widgets.forms.fields import sentence, text
@@ -23,11 +24,23 @@ from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import RenameVm
 from tests.harness.runbooks.pasted_text import copied
 from tests.harness.runbooks.runbook_labs import OFF, record_of
+from tests.harness.window.migrate_dialog import bare_context
 from tests.harness.window.mock_session import MockSession
 
 
-def _rename(window: MainWindow, *remarks: Remark) -> RequestQuestion:
-    vm = next(iter(window.context.cluster.vms))
+@pytest.fixture
+def context(qtbot: QtBot, office_facts: ClusterView) -> CommandContext:
+    """A question needs a lab, but nothing of the main window."""
+    parent = QWidget()
+    qtbot.addWidget(parent)
+    parent.show()
+    context = bare_context(parent, office_facts.bridge)
+    context.cluster_view = office_facts
+    return context
+
+
+def _rename(context: CommandContext, *remarks: Remark) -> RequestQuestion:
+    vm = next(iter(context.cluster.vms))
     name = text("new name", "&Name", "ARCHIVE")
 
     def requests() -> list[RenameVm]:
@@ -35,7 +48,7 @@ def _rename(window: MainWindow, *remarks: Remark) -> RequestQuestion:
             raise ValueError("enter a name")
         return [RenameVm(vm, name.value)]
 
-    question = RequestQuestion(window.context, "Rename it?", requests, name="rename", verb="Rename", field=name)
+    question = RequestQuestion(context, "Rename it?", requests, name="rename", verb="Rename", field=name)
     question.review.remarks = lambda: remarks
     question.open()
     return question
@@ -46,9 +59,14 @@ def _rename(window: MainWindow, *remarks: Remark) -> RequestQuestion:
     [(Rating.GOOD, "Rename", True), (Rating.WARNING, "Rename", True), (Rating.BAD, "Rename anyway", False)],
 )
 def test_enter_presses_the_main_button_unless_the_answer_is_harmful(
-    qtbot: QtBot, window: MainWindow, mock_session: MockSession, rating: Rating, button: str, is_sent_by_enter: bool
+    qtbot: QtBot,
+    context: CommandContext,
+    mock_session: MockSession,
+    rating: Rating,
+    button: str,
+    is_sent_by_enter: bool,
 ) -> None:
-    question = _rename(window, Remark(rating, "Something follows from it."))
+    question = _rename(context, Remark(rating, "Something follows from it."))
     assert question.answer.brief.rating is rating
     assert question.buttons.main.text() == button
     assert question.buttons.main.isEnabled()
@@ -59,8 +77,8 @@ def test_enter_presses_the_main_button_unless_the_answer_is_harmful(
     assert [request.name for request in mock_session.submitted] == ["ARCHIVE"]
 
 
-def test_copy_has_the_guards_and_its_tooltip_only_the_commands(window: MainWindow) -> None:
-    button = _rename(window).review.powershell
+def test_copy_has_the_guards_and_its_tooltip_only_the_commands(context: CommandContext) -> None:
+    button = _rename(context).review.powershell
     cluster = Cluster(record_of())
     button.show_commands(requests_in_lab([RenameVm(OFF, "ARCHIVE")], cluster))
     cluster.put(replace(cluster.vms[OFF], name="Changed meanwhile"))
@@ -71,8 +89,10 @@ def test_copy_has_the_guards_and_its_tooltip_only_the_commands(window: MainWindo
     assert ("Rename-VM" in button.toolTip(), "Assert-" in button.toolTip()) == (True, False)
 
 
-def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(window: MainWindow, mock_session: MockSession) -> None:
-    question = _rename(window)
+def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(
+    context: CommandContext, mock_session: MockSession
+) -> None:
+    question = _rename(context)
     assert not question.answer.isVisible()
     question.review.powershell.click()
     assert "'ARCHIVE'" in QGuiApplication.clipboard().text()
@@ -87,13 +107,15 @@ def test_refusal_is_in_the_answer_and_nothing_is_sent_or_copied(window: MainWind
     question.reject()
 
 
-def test_harm_to_many_vms_leads_and_is_counted_in_view(window: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_harm_to_many_vms_leads_and_is_counted_in_view(
+    context: CommandContext, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(request_review, "_MANY_REMARKS", 10)
-    vms = window.context.cluster.vms.values()
+    vms = context.cluster.vms.values()
     running_count = sum(vm.is_running for vm in vms)
     assert 10 < running_count < len(vms)
     question = RequestQuestion(
-        window.context, "Turn off?", lambda: [TurnOffVm(vm.id) for vm in vms], name="turn off", verb="Turn off"
+        context, "Turn off?", lambda: [TurnOffVm(vm.id) for vm in vms], name="turn off", verb="Turn off"
     )
     question.review.skips_refused = True
     question.open()

@@ -24,6 +24,7 @@ from hvgui.gui.features.migration.past_migrations_dialog import AccuracyChart
 from hvgui.gui.features.nodes.maintenance.saved_choices import remember_choices, remembered_choices
 from hvgui.gui.features.vms.import_vm.dialog import ImportDialog
 from hvgui.gui.features.vms.week_picture import WeekPicture
+from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import failover_rows
 from hvgui.gui.model.labels.sources import marks_of
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
@@ -190,12 +191,12 @@ def test_remembered_window_keeps_its_weekday_in_a_later_reading(tmp_path: Path, 
     assert second.calendar.date_and_time(remembered_choices(second).start_ns or 0) == later
 
 
-def test_lab_that_was_not_imported_only_names_a_reserve_from_the_formula(furnished: Furnish) -> None:
+def test_lab_that_was_not_imported_only_names_a_reserve_from_the_formula(
+    view_of: Callable[[ClusterRecord], ClusterView],
+) -> None:
     lab = Lab.new(nodes=2, vms=2)
     lab.ask("correct-node-memory", node="NODE2", reserve="20 GB")
-    app = furnished(lab.world.cluster.record())
-    view = app.window.context.cluster_view
-    assert view is not None
+    view = view_of(lab.world.cluster.record())
     refs = (Ref(Kind.CLUSTER), vm_ref(0), node_ref(NodeId(0)), node_ref(NodeId(1)))
     values = (value for ref in refs for _, rows in properties(view, ref) for _, value in rows)
     assert [(mark.text, mark.refs) for value in values for mark in marks_of(value)] == [("assumed", (node_ref(0),))]

@@ -6,8 +6,9 @@ from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtWidgets import QFileDialog, QPushButton, QToolButton
+from PySide6.QtWidgets import QFileDialog, QPushButton, QToolButton, QWidget
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_forecast_seconds
 from hvgui.exchange.building.samples import sample
@@ -44,9 +45,11 @@ def test_made_up_lab_has_no_empty_rows_and_no_readings(app):
     assert all(missing_feature_reason(BY_ID[command], context) for command in ("file.read-again", "file.readings"))
 
 
-def test_processors_have_the_color_of_their_load(app):
-    cluster = app.bridge.cluster
-    hardware = NodeHardware(app.window)
+def test_processors_have_the_color_of_their_load(qtbot, styled_application):
+    cluster = Cluster(sample("article-lab"))
+    window = QWidget()
+    qtbot.addWidget(window)
+    hardware = NodeHardware(window)
     for share, shade in ((0.01, 0), (0.99, RAMP_SHADES - 1), (-1.0, NO_SHADE)):
         hardware.show_node(cluster, cluster.nodes[0], share)
         assert hardware.processors.shown.shade == shade

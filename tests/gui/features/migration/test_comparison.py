@@ -22,6 +22,7 @@ from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.gui.cards.picture import DropOffer
 from hvgui.gui.features.migration.comparison import MigrationComparison, compared
 from hvgui.gui.features.migration.comparison_side import (
+    ComparisonSide,
     ShownMigration,
     forecast_stream,
     migration_values_text,
@@ -155,8 +156,15 @@ def forecast_with_range(blackout_seconds, slower, *, is_assumed=False):
 @pytest.mark.parametrize(("slower", "is_open"), [(2, False), (30, True)])
 def test_overlapping_ranges_have_no_shorter_blackout(context, slower, is_open):
     forecasts = (forecast_with_range(1.0, slower), forecast_with_range(20.0, 2))
-    migrations = [side_with(context, forecast).selected_migration() for forecast in forecasts]
+    migrations = [migration_of(context, forecast) for forecast in forecasts]
     assert (compared("VM00", migrations).sentence == "Either blackout may be the shorter one") is is_open
+
+
+def migration_of(context, forecast):
+    _, bridge, window = context
+    side = ComparisonSide(bridge, VmId(0), TaskKind.LIVE_MIGRATION, window)
+    side.forecast = forecast
+    return side.selected_migration()
 
 
 def side_with(context, forecast):
