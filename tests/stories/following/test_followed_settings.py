@@ -27,7 +27,8 @@ def _forget(followed: FollowedWindow, *gaps: FactGap) -> None:
 
 
 def test_change_is_copied_or_rehearsed_and_never_green(qtbot: QtBot, follow: Follow) -> None:
-    followed = follow(sample("todays-business"))
+    record = sample("todays-business")
+    followed = follow(replace(record, vms=record.vms[:3]))
     vm = next(iter(cluster_of(followed.app).vms.values()))
     page = open_settings(followed.app, "processor", vm_ref(vm.id))
     window = page.window()

@@ -31,16 +31,17 @@ def _open(app, node, command, kind):
     return visible_widget(app, kind)
 
 
-@pytest.mark.parametrize(
-    ("node", "command", "kind", "words"),
-    [
-        (0, "vm.memory", DynamicMemoryDialog, "Its state wasn't read, so it may be running."),
-        (1, "vm.add-disk", AddDiskDialog, "The guest is assumed to run Windows."),
-    ],
-)
-def test_answer_names_what_is_assumed(qtbot, app, node, command, kind, words):
-    dialog = _open(app, node, command, kind)
+def _reads(qtbot, dialog, words):
     qtbot.waitUntil(lambda: words in str(dialog.answer.brief) + label_text(dialog, "verdict"))
+
+
+def test_answer_names_what_is_assumed(qtbot, app):
+    memory = _open(app, 0, "vm.memory", DynamicMemoryDialog)
+    _reads(qtbot, memory, "Its state wasn't read, so it may be running.")
+    memory.close()
+
+    add_disk = _open(app, 1, "vm.add-disk", AddDiskDialog)
+    _reads(qtbot, add_disk, "The guest is assumed to run Windows.")
 
 
 @pytest.mark.thorough

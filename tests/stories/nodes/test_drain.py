@@ -52,7 +52,7 @@ def opened(qtbot, app, command="node.drain"):
 
 
 def send(qtbot, app, dialog):
-    app.session.set_speed(1.0)
+    app.session.set_speed(4.0)
     dialog.buttons.main.click()
     qtbot.waitUntil(lambda: app.bridge.time_ns >= dialog.job.times.began_ns + 6 * NANOSECONDS)
     app.session.pause()
@@ -74,7 +74,15 @@ def outlines(dialog):
 def test_a_drain_goes_as_forecast(qtbot, furnished):
     app = furnished(three_on_first_node())
     cluster = cluster_of(app)
-    dialog = opened(qtbot, app)
+    select_object(app, node_ref(FIRST))
+    assert app.window.registry.actions["node.drain"].text() == "Drain... (added by hvgui)"
+    run_command(app, "node.drain")
+    dialog = visible_widget(app, DrainDialog)
+    assert [row.status for row in dialog.list.rows()] == ["Calculating..."] * 3, "before the forecast arrives"
+    assert dialog.view.picture.cards.placed.cards[FIRST].card.state == "To drain"
+
+    qtbot.waitUntil(lambda: dialog.job.forecast.is_current)
+    dialog.redraw()
     assert (dialog.answer.brief.sentence, dialog.answer.brief.rating) == ("NODE1 can be drained", Rating.GOOD)
     assert dialog.answer.brief.figures_text.endswith("s in all, 3 VMs move, 0 interrupted")
     assert cluster.nodes[FIRST].state is NodeState.UP, "a forecast changes nothing"
@@ -117,16 +125,6 @@ def test_chip_and_status_line_of_a_drain_have_one_progress(qtbot, furnished):
     qtbot.waitUntil(lambda: running_jobs(view)[0].end_ns is not None)
     (chip,) = running_jobs(view)
     assert chip.done_share == status_of(view, node_ref(FIRST)).done_share > 0
-
-
-def test_vms_are_listed_before_the_forecast_arrives(qtbot, furnished):
-    app = furnished(three_on_first_node())
-    select_object(app, node_ref(FIRST))
-    assert app.window.registry.actions["node.drain"].text() == "Drain... (added by hvgui)"
-    run_command(app, "node.drain")
-    dialog = visible_widget(app, DrainDialog)
-    assert [row.status for row in dialog.list.rows()] == ["Calculating..."] * 3
-    assert dialog.view.picture.cards.placed.cards[FIRST].card.state == "To drain"
 
 
 @pytest.mark.thorough
