@@ -36,15 +36,9 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 pytestmark = pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 
 
-@pytest.fixture(scope="module")
-def mocks(tmp_path_factory):
-    with contextlib.closing(MockCluster(tmp_path_factory.mktemp("steps"))) as cluster:
-        yield cluster
-
-
 @pytest.fixture
-def script(mocks):
-    return RealStepScript(mocks)
+def script(real):
+    return RealStepScript(real)
 
 
 @pytest.fixture
