@@ -52,11 +52,15 @@ def test_hvgui_itself_finds_no_windows_powershell_in_tests(tmp_path: Path, monke
     assert find_powershell(system="win32") == str(program)
 
 
+def names_program(source: bytes) -> bool:
+    if b'"powershell' not in source and b'"pwsh' not in source:
+        return False  # The expression takes much longer.
+    return re.search(rb'"(powershell|pwsh)\.exe"|[(\[]"(powershell|pwsh)"', source) is not None
+
+
 def test_only_one_function_finds_windows_powershell() -> None:
     sources = PACKAGING.with_name("hvgui").rglob("*.py")
-    names_program = re.compile(r'"(powershell|pwsh)\.exe"|[(\[]"(powershell|pwsh)"')
-    finders = {path.name for path in sources if names_program.search(path.read_text(encoding="utf-8"))}
-    assert finders == {"collector.py"}
+    assert {path.name for path in sources if names_program(path.read_bytes())} == {"collector.py"}
 
 
 def test_no_script_or_mock_calls_a_method_of_a_newer_dotnet() -> None:

@@ -312,11 +312,6 @@ LAUGHS = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY a "ha"><!ENTITY b "&a;&a;&a
         ("x.xml", b'<?xml version="1.0" encoding="klingon"?><a/>', "isn't valid XML"),
         ("x.xml", b"<a>" * 100_000 + b"</a>" * 100_000, "nested too deeply"),
         ("x.xml", b"<a>" + b"<b/>" * 300_000 + b"</a>", "more than 200,000 elements"),
-        (
-            "x.xml",
-            b"<a>" + b" " * (33 * MIB) + b"</a>",
-            "wasn't read because it is larger than 32 MB, the maximum for a VM configuration",
-        ),
         ("x.xml", b"<domain/>", "begins with <domain>"),
         ("x.ova", b"", "is a damaged archive"),
         ("x.ova", tar_of("readme.txt", b"x"), "without an OVF file"),
@@ -335,6 +330,16 @@ LAUGHS = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY a "ha"><!ENTITY b "&a;&a;&a
     ],
 )
 def test_file_that_is_not_a_vm_gives_a_clear_error(tmp_path: Path, name: str, content: bytes, sentence: str) -> None:
+    assert_refused(tmp_path, name, content, sentence)
+
+
+@pytest.mark.thorough
+def test_huge_configuration_gives_a_clear_error(tmp_path: Path) -> None:
+    sentence = "wasn't read because it is larger than 32 MB, the maximum for a VM configuration"
+    assert_refused(tmp_path, "x.xml", b"<a>" + b" " * (33 * MIB) + b"</a>", sentence)
+
+
+def assert_refused(tmp_path: Path, name: str, content: bytes, sentence: str) -> None:
     path = tmp_path / name
     path.write_bytes(content)
     with pytest.raises(ImportRefusedError, match=sentence) as refused:
