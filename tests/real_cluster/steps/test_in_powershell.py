@@ -36,9 +36,15 @@ from tests.harness.real_cluster.stepped_source import SteppedSource
 pytestmark = pytest.mark.skipif(not PWSH, reason=WHY_NOT)
 
 
+@pytest.fixture(scope="module")
+def mocks(tmp_path_factory):
+    with contextlib.closing(MockCluster(tmp_path_factory.mktemp("steps"))) as cluster:
+        yield cluster
+
+
 @pytest.fixture
-def script(real):
-    return RealStepScript(real)
+def script(mocks):
+    return RealStepScript(mocks)
 
 
 @pytest.fixture
