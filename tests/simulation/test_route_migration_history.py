@@ -9,14 +9,17 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui import Lab
+from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.windows_events import EventProvider, WindowsLog
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder
 from hvgui.lab.forecasts.finding_remarks import faults_among, risks_of_rehearsed_moves
 from hvgui.lab.health.check import first_look
+from hvgui.lab.health.findings.bad_migrations import with_bad_migrations
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.checks.route_warnings import BAD_ROUTE
 from hvgui.requests.core.problems import Problem, blockers
@@ -239,3 +242,15 @@ def test_bad_route_has_one_finding_that_names_its_nodes(trouble: str, tmp_path: 
     findings = first_look(with_bad_route(trouble).lab(tmp_path).world.cluster).findings
     (finding,) = (finding for finding in findings if finding.kind in ("bad-migrations", "migration-failed"))
     assert [thing.name for thing in finding.objects if thing.kind == "node"] == ["N1", "N3"]
+
+
+@pytest.mark.parametrize("has_slow_moves", [False, True])
+def test_wrong_clock_explains_the_failed_moves_of_a_node_but_not_its_slow_ones(has_slow_moves: bool, tmp_path) -> None:
+    past = Past()
+    for number, other_node in ((1, 1), (2, 4)):
+        past.move(number, other_node, 3, **TROUBLES["failed"])
+        if has_slow_moves:
+            past.move(number + 2, 3, other_node, **TROUBLES["slow"])
+    cluster = past.lab(tmp_path).world.cluster
+    cluster.put(replace(cluster.gaps, faults=(ReportedFault(BadState.CLOCK, "N3"),)))
+    assert [finding.key for finding in with_bad_migrations(cluster, [])] == ["bad-migrations:n3"] * has_slow_moves

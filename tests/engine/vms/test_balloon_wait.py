@@ -177,6 +177,16 @@ def test_drain_warns_if_its_vms_only_fit_together_without_the_surplus(sizes_gb: 
     assert (WAITING_SURPLUS in codes) is warns
 
 
+@pytest.mark.parametrize(("at_once", "warns"), [(1, False), (2, True)])
+def test_batch_of_nodes_cannot_count_on_its_own_free_memory(at_once: int, warns: bool) -> None:
+    lab = MemoryLab(memory_record([dynamic_guest(0, 5000), guest(1, 1, 2), guest(2, 2, 2)], gigabytes=8, nodes=3))
+    lab.run(100)
+    demand(lab, 0, 1000)
+    lab.run(60)
+    problems = PatchNodes((SECOND, NodeId(2)), at_once=at_once).check(lab.world.cluster)
+    assert (WAITING_SURPLUS in [problem.code for problem in problems]) is warns
+
+
 def test_move_is_refused_if_the_surplus_is_too_small() -> None:
     assert not after_a_fall(guest(1, 1, 7)).try_to(LiveMigrate(OTHER, FIRST)).accepted
 

@@ -16,6 +16,7 @@ from hvgui.cluster.records.vm_settings import CheckpointType, DeviceKind, HostDe
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.runbook.plan import code_of
 from hvgui.exchange.runbook.standalone import StandaloneSteps
+from hvgui.exchange.runbook.steps import step_of
 from hvgui.requests.checks.automatic_checkpoints import HAS_AUTOMATIC_BASE
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
@@ -169,6 +170,17 @@ def test_new_checkpoint_and_saved_memory_have_to_fit_together(is_flag_read: bool
             disk["SharedVolumeInfo"][0]["Partition"]["FreeSpace"] = int(share * memory_bytes)
         run = _run(real, rehearsal, skipsPreflight=True)
         assert run.commands == commands, run.said
+
+
+def test_runbook_says_beforehand_that_the_memory_has_to_fit_twice() -> None:
+    settings = (SetAutomaticActions(OFF, stop=StopAction.SHUT_DOWN), SetCheckpointType(OFF, CheckpointType.STANDARD))
+    cluster = lab_after(_record(), (*settings, _START)).world.cluster
+    memory_bytes = cluster.vms[OFF].assigned_bytes
+    for share, is_stopped in ((1.5, True), (2.5, False)):
+        for volume in tuple(cluster.volumes.values()):
+            cluster.put(replace(volume, used_bytes=volume.size_bytes - int(share * memory_bytes)))
+        step = step_of(ApplySnapshot(OFF, _AUTOMATIC, takes_first=True), cluster)
+        assert any(remark.startswith("The script stops unless") for remark in step.remarks) is is_stopped
 
 
 @pytest.mark.thorough

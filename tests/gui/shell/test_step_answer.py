@@ -6,11 +6,15 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import format_time_range
-from hvgui.gui.shell.following.step_answer import describe_proposal
+from hvgui.engine.saving.saved_world import snapshot
+from hvgui.gui.shell.following.step_answer import describe_proposal, verdict_afterward
+from hvgui.real_cluster.following.moment_lab import world_of_moment
+from hvgui.real_cluster.steps.proposal import proposal_from_state
 from hvgui.requests.network.adapters import SetAdapter
-from hvgui.requests.vms.lifecycle import ShutDownVm, TurnOffVm
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm
+from tests.harness.inventories import measured_inventories as measured
 from tests.harness.inventories.one_host import host_record
 from tests.harness.real_cluster.host_with_checkpoints import make_host, propose
 
@@ -32,6 +36,16 @@ def _describe(proposal, job_verdict=None):
 )
 def test_color_is_that_of_the_worst_step(steps, rating):
     assert _describe(propose(make_host(), *steps)).rating is rating
+
+
+@pytest.mark.parametrize(("count", "rating"), [(2, Rating.GOOD), (3, Rating.BAD)])
+def test_verdict_afterward_is_that_after_the_last_step(count, rating, tmp_path):
+    """A node has room for two of these VMs."""
+    vms = [measured.vm(number, f"N{number % 2 + 1}", gib=200, State="Off") for number in range(count)]
+    record = measured.imported(measured.inventory(*vms), tmp_path).record
+    starts = tuple(map(StartVm, range(count)))
+    proposal = proposal_from_state(snapshot(world_of_moment(record, 0)), lambda _: None, starts, {})
+    assert verdict_afterward(proposal).rating is rating
 
 
 def test_color_is_never_better_than_that_of_the_job():

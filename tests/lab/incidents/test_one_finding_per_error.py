@@ -176,6 +176,13 @@ def test_cause_in_a_node_warns_other_vms_until_one_has_arrived() -> None:
     assert (warned_jobs(healed, "WIFI"), warned_jobs(healed)) == (set(), {"migrate"})
 
 
+def test_cause_in_the_source_warns_other_vms_until_one_has_left() -> None:
+    no_common_network = "0x800713AB"
+    rowan = Rowan().move(5.01, "LEARN", arrives=False).log(5, "LEARN", 21024, no_common_network)
+    assert warned_jobs(rowan.read(), "WIFI") == {"migrate"}
+    assert warned_jobs(rowan.move(3, "PAYROLL").read(), "WIFI") == set()
+
+
 def test_dismissal_outlasts_the_newest_vm_of_its_finding_but_covers_no_later_error() -> None:
     cluster = Rowan().log(5, "LEARN", 9999, IN_USE).log(3, "WIFI", 9999, IN_USE).read()
     (finding,) = first_look(cluster).findings

@@ -141,6 +141,7 @@ def test_buffer_only_counts_in_the_maximum_that_is_offered():
 def test_ramp_that_has_fallen_no_longer_counts():
     falling = LoadCurve(CurveKind.RAMP, 10, -5, 60, peak_seconds=100)
     assert judge(falling, now_seconds=99) is not None
+    assert judge(falling, now_seconds=110) is not None, "it has begun to fall, but is still above the limit"
     assert judge(falling, now_seconds=160) is None
 
 

@@ -18,7 +18,7 @@ from hvgui.real_cluster.steps.repeated_checks import repeat_checks
 from hvgui.requests.findings.vm_files import damaged_chain
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.vms.create_and_delete import DeleteVm
-from hvgui.requests.vms.snapshots import DeleteSnapshot
+from hvgui.requests.vms.snapshots import DeleteSnapshot, TakeSnapshot
 from tests.harness.inventories.measured_inventories import guid, imported, inventory, vm
 
 BASE = "C:\\ClusterStorage\\Volume1\\1.vhdx"
@@ -111,6 +111,19 @@ def test_parent_in_renamed_storage_reaches_merges(folder, warns, tmp_path) -> No
     cluster = Cluster(imported(inventory(entry), tmp_path).record)
     for request in (DeleteSnapshot(0, 1), DeleteVm(0)):
         assert ("local-file" in {warning.cause for warning in request.check(cluster)}) is warns
+
+
+@pytest.mark.parametrize(
+    "properties",
+    [
+        {"HardDrives": [{"Path": "C:\\ClusterStorage.000\\Volume1\\1.vhdx"}]},
+        {"ConfigurationLocation": "C:\\ClusterStorage.000\\Volume1"},
+    ],
+    ids=["disk", "configuration"],
+)
+def test_one_part_in_renamed_storage_is_enough_to_endanger_a_checkpoint(properties, tmp_path) -> None:
+    cluster = Cluster(imported(inventory(vm(1, **properties)), tmp_path).record)
+    assert {warning.cause for warning in TakeSnapshot(0).check(cluster)} & {"local-disk", "local-file"}
 
 
 def test_empty_list_of_disks_is_only_known_if_the_collector_says_so(tmp_path) -> None:
