@@ -34,7 +34,9 @@ def opened(app, command, ref):
 
 def select_place(dialog, *, is_local):
     chooser = dialog.findChild(VolumeChooser)
-    chooser.choose(next(option.place for option in chooser.options if option.place.is_local == is_local))
+    # The entries for a node's other drives bring their own folder.
+    with_default_folder = (option for option in chooser.options if not option.folder)
+    chooser.choose(next(option.place for option in with_default_folder if option.place.is_local == is_local))
     dialog.form.recheck()
 
 

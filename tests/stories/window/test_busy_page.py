@@ -163,10 +163,14 @@ def test_import_has_one_name_and_one_time_until_its_vm_runs(user):
     end_ns = panes.activity.chips.jobs[0].end_ns
 
     def agrees():
-        left = format_time_left(in_seconds(end_ns - user.bridge.time_ns))
+        left_seconds = in_seconds(end_ns - user.bridge.time_ns)
+        left = format_time_left(left_seconds)
         row = panes.task_model.record(next(iter(panes.task_model.newest())))
         assert _chips(user) == [(f"Import {name}", left)]
-        assert dialog.answer.brief.figures_text.split(", ")[0] == f"{left} left"
+        # Only the dialog has room to give the assumed start apart from the copy.
+        copy_seconds = left_seconds - user.cluster.profile.timings.boot_seconds
+        in_dialog = f"{format_time_left(copy_seconds)} left to copy" if copy_seconds > 0 else f"{left} left (assumed)"
+        assert dialog.answer.brief.figures_text.split(", ")[0] == in_dialog
         assert panes.page.status_line.sentence.startswith(dialog.answer.brief.sentence)
         assert label_text(panes.page.status_line, "status aside") == f"About {left} left"
         assert what_of(panes.cluster_view, row) == "Import"
