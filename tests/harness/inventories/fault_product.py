@@ -13,10 +13,11 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.results.severity import HealthSeverity
 from hvgui.cluster.results.verdict import VerdictValue
-from hvgui.cluster.rules.effects import RequestAction, maintaining
+from hvgui.cluster.rules.effects import RequestAction, maintaining, restarting_on
 from hvgui.cluster.rules.knowledge.gaps import doubts
 from hvgui.cluster.rules.quorum import with_assigned_votes
 from hvgui.cluster.rules.storage.pool_health import Loss, outlook
+from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.format.properties import properties
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.lab.incidents.imported_logs import with_logged_faults
@@ -163,6 +164,10 @@ class Answers(NamedTuple):
 
     yes: frozenset[Question]
     running_vms: int
+    restart_targets: frozenset[NodeId]
+    """The nodes on which the failure of any other node restarts VMs."""
+    faulty_targets: frozenset[NodeId]
+    """The nodes whose known faults are all that speaks against a failover. Empty: something else does, or nothing."""
 
 
 def all_cases() -> list[Case]:
@@ -212,7 +217,27 @@ def answers_of(inventory: Json) -> Answers:
     is_pool_known = cluster.pool.exists and not doubts(cluster, Question.STORAGE)
     if is_pool_known and all(outage is None for outage in outlook(cluster, Loss.DRIVE).values()):
         yes.add(Question.STORAGE)
-    return Answers(frozenset(yes), sum(vm.state.holds_memory or vm.is_awaited for vm in cluster.vms.values()))
+    running_vms = sum(vm.state.holds_memory or vm.is_awaited for vm in cluster.vms.values())
+    targets = _restart_targets(verdicts) if Question.FAILOVER in yes else frozenset()
+    return Answers(frozenset(yes), running_vms, targets, _faulty_targets(verdicts))
+
+
+def _restart_targets(verdicts: FailureVerdicts) -> frozenset[NodeId]:
+    return frozenset(target for node in verdicts.up for target in verdicts.spare.placement(node).values())
+
+
+def _faulty_targets(verdicts: FailureVerdicts) -> frozenset[NodeId]:
+    objections = [verdict for verdict in verdicts.of_each_node if verdict.reasons]
+    if not objections or not all(verdict.has_only_known_fault for verdict in objections):
+        return frozenset()
+    faulty: set[NodeId] = set()
+    for node in verdicts.up:
+        restarts = restarting_on(verdicts.spare.failing_over_from(node), set(verdicts.up) - {node})
+        for finding in endangering(verdicts.cluster, restarts):
+            if finding.vms:
+                return frozenset()
+            faulty.update(thing.id for thing in finding.objects if thing.kind == "node")
+    return frozenset(faulty)
 
 
 @cache
@@ -237,6 +262,8 @@ def wrong_yes(case: Case) -> set[Question]:
         gained = together.yes - answers.yes
         if case.second and together.running_vms < answers.running_vms:
             gained &= {Question.STORAGE}  # A VM that the other fault has stopped needs no failover.
+        if case.second and answers.faulty_targets and answers.faulty_targets.isdisjoint(together.restart_targets):
+            gained -= {Question.FAILOVER}  # The other fault keeps all restarts away from those nodes.
         wrong |= gained
     return wrong
 

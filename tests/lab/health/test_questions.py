@@ -9,6 +9,7 @@ import pytest
 from hvgui import Lab
 from hvgui.cluster.records.gaps import QUESTIONS_OF_CLUSTER, BadState, Question
 from hvgui.cluster.results.severity import HealthSeverity
+from hvgui.cluster.results.verdict import ReasonCode
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, HEALTH_CHECKS, check_of
 from hvgui.cluster.rules.quorum import witness_host
@@ -58,11 +59,19 @@ def test_verdict_and_findings_agree(names: list[str]) -> None:
         questions = {question for finding in findings for question in finding.questions}
         # A role that is locked from moving only puts drains in doubt.
         checks = [check_of(finding.key) for finding in findings if set(finding.questions) - {Question.DRAIN}]
+        has_question = not questions.isdisjoint({Question.FAILOVER, Question.QUORUM, Question.STORAGE})
         if evidence.node_failure.value == "yes":
             wrong += [f"{name}: yes beside {check.title}" for check in checks if check and check.doubt]
-        elif questions.isdisjoint({Question.FAILOVER, Question.QUORUM, Question.STORAGE}):
+        elif not has_question and not names_its_findings(evidence, findings):
             wrong.append(f"{name}: no finding explains the verdict")
     assert wrong == []
+
+
+def names_its_findings(evidence: HealthEvidence, findings: list[HealthFinding]) -> bool:
+    """Return whether the verdict's only reasons are known faults, and Health lists each of them."""
+    reasons = [reason for verdict in evidence.node_verdicts.values() for reason in verdict.reasons]
+    titles = {finding.title for finding in findings}
+    return bool(reasons) and all(reason.code is ReasonCode.KNOWN_FAULT and reason.name in titles for reason in reasons)
 
 
 @pytest.mark.thorough

@@ -12,6 +12,7 @@ import pytest
 from hvgui.cluster.records.gaps import Question
 from tests.harness.inventories.dormant_faults import NO_ADAPTER
 from tests.harness.inventories.fault_product import (
+    BAD_VALUES,
     OBSTACLES,
     Case,
     all_cases,
@@ -63,6 +64,15 @@ def test_failed_query_does_not_hide_what_it_would_show(bad_value: str, query: st
 )
 def test_second_fault_does_not_explain_a_lost_virtual_disk(case: Case) -> None:
     assert not wrong_yes(case)
+
+
+def test_fault_of_a_node_only_matters_while_vms_can_restart_there() -> None:
+    stalled = next(name for name in BAD_VALUES if name.startswith("storage-errors"))
+    cut_off = "networkInterfaces.State Unavailable"
+    alone = answers_with(stalled)
+    assert (alone.yes, alone.faulty_targets) == (set(), {0})
+    assert answers_with(cut_off, stalled).restart_targets == {1, 2}
+    assert not wrong_yes(Case(cut_off, stalled))
 
 
 def test_lost_link_of_another_network_does_not_hide_a_dead_switch() -> None:
