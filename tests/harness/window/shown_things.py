@@ -33,7 +33,9 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.values.assumed_marker import MARK
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.jobs.refusals.veil import Veil
 from hvgui.gui.shell.application import Application
+from hvgui.gui.style.settings import remember
 from hvgui.gui.style.theme import colors
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.gui.widgets.source_tag import SourceTag
@@ -69,6 +71,7 @@ def window_on(
         app.deleteLater()
         QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
         path.unlink()
+        remember("tree/lab", "")  # The next window would begin on this one's last page, and have no way back.
 
 
 def shown_in(root: QWidget, where: str, *, without: QWidget | None = None) -> list[Shown]:
@@ -79,6 +82,8 @@ def shown_in(root: QWidget, where: str, *, without: QWidget | None = None) -> li
 def _of_tree(widget: QWidget, where: str, without: QWidget | None) -> Iterator[Shown]:
     name = re.sub(r",.*", "", widget.property("caption") or widget.objectName())  # A size may follow.
     place = f"{where} > {type(widget).__name__} {name}".rstrip()
+    if isinstance(widget, Veil):
+        return  # It shows no figure, and has whatever size the answer's words leave to the picture.
     if isinstance(widget, Chart):
         yield from _of_chart(widget, place)
         return
