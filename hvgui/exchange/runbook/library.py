@@ -6,7 +6,6 @@ import functools
 import re
 from collections.abc import Iterable, Mapping
 
-from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.cmdlet_renaming import with_cmdlets_renamed
 from hvgui.shipped import shipped_folder
 
@@ -33,14 +32,9 @@ _NAME = re.compile(r"\$\w+|\b[A-Z]\w+-[A-Z]\w+")
 _IGNORE_ADVICE = re.compile(r"add -Ignore ('.*?')\.")
 
 
-@functools.cache
-def qualified_library(*more_files: str, has_modules: bool, is_standalone: bool, is_desktop: bool) -> tuple[str, ...]:
-    """Return `_library_texts` with each cmdlet's module. They are most of a script, and the same in many."""
-    texts = _library_texts(*more_files, has_modules=has_modules, is_standalone=is_standalone, is_desktop=is_desktop)
-    return tuple(map(qualified, texts))
-
-
-def _library_texts(*more_files: str, has_modules: bool, is_standalone: bool, is_desktop: bool) -> list[str]:
+def library_texts(
+    *more_files: str, has_modules: bool, is_standalone: bool = False, is_desktop: bool = False
+) -> list[str]:
     """Return the text of the files that every script of a release has. `has_modules`: it has the Hyper-V module.
 
     A later function replaces an earlier one of the same name.
@@ -83,7 +77,7 @@ def definitions_for(
 def _pasted_definitions(*, has_modules: bool, is_standalone: bool, is_desktop: bool) -> Mapping[str, str]:
     """Return the text of each variable and function by its name. Those of pasted.ps1 replace the runbook's."""
     definitions = {found["name"]: found[0] for found in _VARIABLE.finditer(library_text("pasted.ps1"))}
-    texts = _library_texts("pasted.ps1", has_modules=has_modules, is_standalone=is_standalone, is_desktop=is_desktop)
+    texts = library_texts("pasted.ps1", has_modules=has_modules, is_standalone=is_standalone, is_desktop=is_desktop)
     for name, text in _functions_in(texts):
         # In a console, the scope of the script is that of the whole session.
         local_text = _COMMENT_LINE.sub("", text).replace("$script:", "$")

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import functools
 import math
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from hvgui.cluster.values.units import one_line
-from hvgui.exchange.runbook.library import for_host, library_text, qualified_library
+from hvgui.exchange.runbook.library import for_host, library_text, library_texts
 from hvgui.exchange.runbook.plan import FINAL_TITLE, WORK, Parameter, Runbook, RunbookStep, StepCode, StepForecast
 from hvgui.exchange.runbook.plan_text import by_hand_sentences, dependency_sentences, interruption_sentences
 from hvgui.exchange.runbook.timed_commands import timed_run
@@ -73,7 +74,7 @@ def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
         steps,
         "\n".join(("function Invoke-Preflight {", *(f"    {line}" for line in runbook.preflight), "}")),
     ]
-    library = qualified_library(
+    library = _qualified_library(
         has_modules=runbook.has_modules, is_standalone=runbook.is_standalone, is_desktop=runbook.is_desktop
     )
     return "\n\n".join((qualified("\n\n".join(parts)), *library, "Start-Runbook")) + "\n"
@@ -98,11 +99,18 @@ def single_step_script(
         "$ConfirmPreference, $global:ErrorActionPreference = 'None', 'Stop'",
         *_imports(needs_old_module=needs_old_module, is_standalone=is_standalone),
     )
-    library = qualified_library("single.ps1", has_modules=True, is_standalone=is_standalone, is_desktop=is_desktop)
+    library = _qualified_library("single.ps1", has_modules=True, is_standalone=is_standalone, is_desktop=is_desktop)
     call = "\n".join(_step(step, 0.0))
     if is_standalone:
         call = for_host(call)
     return "\n".join((qualified("\n".join(head)), *library, qualified(call))) + "\n"
+
+
+@functools.cache
+def _qualified_library(*more_files: str, has_modules: bool, is_standalone: bool, is_desktop: bool) -> tuple[str, ...]:
+    """Return `library_texts` with each cmdlet's module. They are most of a script, and the same in many."""
+    texts = library_texts(*more_files, has_modules=has_modules, is_standalone=is_standalone, is_desktop=is_desktop)
+    return tuple(map(qualified, texts))
 
 
 def assignments(step: RunbookStep, values: Mapping[str, str]) -> tuple[str, ...]:
