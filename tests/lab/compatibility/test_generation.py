@@ -19,7 +19,7 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 from hvgui.requests.nodes.random_failures import StartChaos
 from tests.harness.clusters.first_lab import first_lab
 
-KNOWN = {11: "9e1d75518bedb7c1"}
+KNOWN = {12: "9e1d75518bedb7c1"}
 """By generation, the digest of what happens in the night below."""
 
 
