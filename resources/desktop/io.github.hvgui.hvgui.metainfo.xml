@@ -36,6 +36,11 @@
   <url type="homepage">https://github.com/hvgui/hvgui</url>
   <content_rating type="oars-1.1"/>
   <releases>
+    <release version="0.12.0" date="2027-01-03">
+      <description>
+        <p>Jobs and boots share all the hardware that they use, and an interrupted change can be finished safely. Labs are saved in file version 13.</p>
+      </description>
+    </release>
     <release version="0.11.0" date="2027-01-02">
       <description>
         <p>A confirmation shows all that changes, and Dynamic Memory is judged by the whole load. Labs are saved in file version 12.</p>

@@ -22,8 +22,8 @@ from hvgui.exchange.files.sqlite_files import RECORDING_MARK, harden, real_path,
 from hvgui.exchange.recording.errors import RecordingError
 
 APPLICATION_ID = int.from_bytes(RECORDING_MARK)
-VERSION = 4
-"""Version 2 has added tables, and versions 3 and 4 records of steps that an older hvgui would skip as damaged."""
+VERSION = 5
+"""Version 2 has added tables, and later versions records of steps that an older hvgui would skip or misread."""
 PAGE_BYTES = 8_192
 MIN_LOCAL_BYTES = (PAGE_BYTES - 12) * 32 // 255 - 23
 """SQLite keeps at least so much of a long row on its table's page."""

@@ -40,7 +40,7 @@ from hvgui.lab.messages.errors import DamagedLabError, ForeignFileError, LabErro
 
 APPLICATION_ID = 0x4856_4C42
 """`HVLB`, the ID that `file` and SQLite read from the header."""
-VERSION = 12
+VERSION = 13
 """`user_version` of the files written by this hvgui.
 
 It's raised at most once per release, when the tables or the kinds of records in them change. An older hvgui then
@@ -121,6 +121,7 @@ LAYOUTS: dict[int, tuple[str, ...]] = {
     9: TABLES,
     10: TABLES,
     11: TABLES,
+    12: TABLES,
     VERSION: TABLES,
 }
 """The tables of every version that can be read."""

@@ -39,6 +39,7 @@ FILE_VERSIONS = {
     "0.9": 10,
     "0.10": 11,
     "0.11": 12,
+    "0.12": 13,
 }
 """The version of the lab files that each release writes. Lines are only ever added."""
 
