@@ -36,7 +36,7 @@ OLD_MEMBERS: dict[str, dict[str, str]] = {
         "parts": "can_change",
     },
     "engine.state.world:World": {"tell": "log_event"},
-    "engine.storage.transfers:FileWriting": {"way": "limiting_links"},
+    "engine.storage.transfers:FileWriting": {"way": "flow_links"},
     "lab.file.autosave:Autosave": {"checkpoint": "save_state"},
     "lab.file.lab_file:LabFile": {"add_checkpoint": "add_saved_state"},
     "lab.file.reading:RestorePoint": {"at_checkpoint": "at_saved_state"},

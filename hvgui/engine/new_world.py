@@ -47,7 +47,7 @@ def new_world(record: ClusterRecord, seed: int = 0, *, shortcuts: bool = True, a
     vms = tuple(_in_steady_state(vm, task_by_id.get(vm.task), now_ns) for vm in record.vms)
     cluster = Cluster(msgspec.structs.replace(record, vms=vms, tasks=(), operations=Operations()))
     _limit_seen_features(cluster)
-    rows = LinkRows(cluster.links, cluster.sans, cluster.nodes)
+    rows = LinkRows.of(cluster)
     world = World(
         cluster=cluster,
         seed=seed % SEEDS,

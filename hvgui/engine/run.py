@@ -311,6 +311,7 @@ def _react(world: World) -> None:
         membership.reevaluate(world)
         if world.cluster.pool.exists:
             pool.reevaluate(world)
+        lost_access.recheck_transfers(world)
     _react_to_storage(world)
     freed = pending.freed_nodes
     pending.freed_nodes = {}

@@ -160,12 +160,14 @@ class StorageRoute(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class TimedJob(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """A job with known bytes, and how long it took on the real cluster while no other one ran."""
+    """A job with known bytes, and how long it took on the real cluster."""
 
     route: StorageRoute
     size_bytes: int
     seconds: float = 0.0
     """0: it's yet to be timed."""
+    had_company: bool = False
+    """Whether other jobs ran meanwhile, or nobody can tell. Alone, it may then have been faster."""
 
     @property
     def bytes_per_second(self) -> float:

@@ -97,8 +97,9 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def text(self) -> str:
-        """Return `6 to 35 min`."""
-        return marked(format_time_range(self.low_seconds, self.high_seconds), self.is_assumed)
+        """Return `6 to 35 min`, or `up to 3.5 h` if the fast end would tell nothing."""
+        low_seconds = 0.0 if self.is_too_wide else self.low_seconds
+        return marked(format_time_range(low_seconds, self.high_seconds), self.is_assumed)
 
     @property
     def doubt(self) -> str:

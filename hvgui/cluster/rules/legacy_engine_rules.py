@@ -50,5 +50,10 @@ def starts_give_up_early(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 10)
 
 
+def jobs_have_short_routes(cluster: Cluster) -> bool:
+    """Return whether a storage job only meets two of its devices, as it did up to hvgui 0.11."""
+    return _is_replay_up_to(cluster, 11)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

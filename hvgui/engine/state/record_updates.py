@@ -39,6 +39,7 @@ from hvgui.engine.physics.guest_load import processor_capacity
 from hvgui.engine.state import streams
 from hvgui.engine.state.earlier_loads import note_load_change
 from hvgui.engine.state.event_details import about_ended_task, about_paused_vm
+from hvgui.engine.state.flows import LinkRows
 from hvgui.engine.state.volume_space import update_memory_file
 from hvgui.requests.checks.migration_checks import own_luns
 from hvgui.requests.checks.new_vm_checks import duplicate_guests
@@ -424,6 +425,17 @@ def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] |
         if lun is not None:
             return volume, cluster.luns[lun]
     return None
+
+
+def renumber_links(world: World) -> None:
+    """Give the links new numbers, because servers or drives have been added or removed."""
+    rows = LinkRows.of(world.cluster)
+    places = world.rows.places_in(rows)
+    world.flows.sharing.renumber(places, rows.capacities(world.cluster))
+    for vm, stream in list(world.streams.items()):
+        if stream.link is not None:
+            world.streams[vm] = replace(stream, link=places[stream.link])
+    world.rows = rows
 
 
 # Moving to another node

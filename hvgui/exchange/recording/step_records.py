@@ -254,7 +254,7 @@ class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
     """The message of Windows or of the step's checks."""
     output: str = ""
     timed_job: TimedJob | None = None
-    """How long the step took to write its disks, if it ran alone and was watched all the time."""
+    """How long the step took to write its disks, if it was watched all the time."""
     shows_result: bool = False
     """Whether a reading shows its result, although it counts as failed because of its script's error."""
     silent_nodes: tuple[str, ...] = ()

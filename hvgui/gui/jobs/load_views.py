@@ -48,6 +48,7 @@ _AXIS_STEP_SECONDS = 10.0
 """The axis ends on a multiple of this, so that it doesn't change with each new forecast."""
 _MARGIN_SHARE = 0.08
 _PAST_SHARE = 0.4
+_FILLED_SHARE = 0.9
 _LIVE_SECONDS_AFTER = 90.0
 """For so long after its end, the axis follows the clock. Then it stays on the job."""
 
@@ -98,16 +99,32 @@ def writing_views(
         note="" if wait else _why_no_wait(job, storages),
         heading=tr("Traffic on the node's own drive"),
     )
-    if lun_of(job.cluster, place) is not None:
+    if shown := _fullest(job, place, storages):
         traffic = replace(
             traffic,
-            heading=tr("Who uses {storage}", storage=storages[0].san.name),
-            curves=partial(traffic_curves, job, storages[0], names),
-            limits=traffic_limits(job, storages[0]),
+            heading=tr("Who uses {storage}", storage=shown.san.name),
+            curves=partial(traffic_curves, job, shown, names),
+            limits=traffic_limits(job, shown),
             # An inventory has at most the guests' average traffic.
             is_assumed=is_imported(job.cluster),
         )
     return [*views, *filter(None, (traffic, wait))]
+
+
+def _fullest(job: Job[Any], place: StoragePlace | None, storages: Sequence[SharedStorage]) -> SharedStorage | None:
+    """Return the storage whose traffic is shown: that of the place, unless the job fills another one and not this.
+
+    None: the node's own drive.
+    """
+    own = None if lun_of(job.cluster, place) is None else storages[0]
+    if own is not None and _is_filled(own):
+        return own
+    return next(filter(_is_filled, storages), own)
+
+
+def _is_filled(storage: SharedStorage) -> bool:
+    peak_bytes_per_second = max(storage.past.max_bytes_per_second, storage.forecast.max_bytes_per_second)
+    return peak_bytes_per_second >= _FILLED_SHARE * storage.san.bytes_per_second
 
 
 def load_view(job: Job[Any], traffic: GraphView, places: Sequence[StoragePlace | None]) -> GraphView:

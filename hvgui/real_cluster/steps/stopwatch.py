@@ -56,8 +56,9 @@ class StepStopwatch:
     def timed_job(self, output: str) -> TimedJob | None:
         """Return what a step that is done teaches. `output` is that of its script."""
         planned = self._sent.job_to_time
-        if planned is None or not self._is_alone:
+        if planned is None:
             return None
+        planned = replace(planned, had_company=not self._is_alone)
         for job in timed_jobs_in(output):
             return replace(planned, seconds=job.seconds)
         # The practice cluster runs no script, but lists this work as a job.

@@ -49,9 +49,14 @@ class Merging(msgspec.Struct, frozen=True):
     """Each child file with the result of merging it. A file that isn't based on the snapshot stays unchanged."""
 
     @property
+    def moved_files(self) -> list[VirtualDisk]:
+        """Return the files whose data goes into their parents."""
+        return [upper for upper, merged in self.pairs if merged.path != upper.path]
+
+    @property
     def moved_bytes(self) -> int:
         """Return how much has to be read and written."""
-        return sum(upper.file_bytes for upper, merged in self.pairs if merged.path != upper.path)
+        return sum(file.file_bytes for file in self.moved_files)
 
     @property
     def freed_bytes(self) -> int:

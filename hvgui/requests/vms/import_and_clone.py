@@ -435,10 +435,8 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
 
 
 def _copied_disks(cluster: Cluster, vm: VirtualMachine, request: CloneVm) -> tuple[VirtualDisk, ...]:
-    disks_by_path = {disk.path.lower(): disk for snapshot in vm.snapshots for disk in snapshot.disks}
-    disks_by_path |= {path: detached.disk for (_, path), detached in cluster.detached_disks.items()}
     copies: list[VirtualDisk] = []
-    merged_disks = [_merged_with_parents(disk, disks_by_path) for disk in vm.disks]
+    merged_disks = [_merged(chain) for chain in disk_chains(cluster, vm)]
     local_bytes = sum(disk.file_bytes for disk in merged_disks if disk.local_node is not None)
     for disk, merged in zip(vm.disks, merged_disks, strict=True):
         place = _place_of_copy(cluster, vm, disk, request)
@@ -451,21 +449,34 @@ def _copied_disks(cluster: Cluster, vm: VirtualMachine, request: CloneVm) -> tup
     return tuple(copies)
 
 
-def _merged_with_parents(disk: VirtualDisk, disks_by_path: dict[str, VirtualDisk]) -> VirtualDisk:
+def disk_chains(cluster: Cluster, vm: VirtualMachine) -> list[list[VirtualDisk]]:
+    """Return the files that a copy of each disk reads: the disk, its parent, and so on."""
+    disks_by_path = {disk.path.lower(): disk for snapshot in vm.snapshots for disk in snapshot.disks}
+    disks_by_path |= {path: detached.disk for (_, path), detached in cluster.detached_disks.items()}
+    return [[disk, *_parents_of(disk, disks_by_path)] for disk in vm.disks]
+
+
+def _parents_of(disk: VirtualDisk, disks_by_path: dict[str, VirtualDisk]) -> list[VirtualDisk]:
+    if disk.kind is not DiskKind.DIFFERENCING:
+        return []
+    parents: dict[str, VirtualDisk] = {}
+    path = disk.parent.lower()
+    while path in disks_by_path and path not in parents:
+        parents[path] = disks_by_path[path]
+        path = parents[path].parent.lower()
+    return list(parents.values())
+
+
+def _merged(chain: list[VirtualDisk]) -> VirtualDisk:
     """Return a disk and all of its parents merged into one file."""
+    disk, *parents = chain
     if disk.kind is not DiskKind.DIFFERENCING:
         return disk
-    size = disk.file_bytes
-    path = disk.parent.lower()
-    seen = set()
     merged_path = disk.path
-    while path in disks_by_path and path not in seen:
-        seen.add(path)
-        parent = disks_by_path[path]
+    for parent in parents:
         if merged_path.lower().endswith((".avhd", ".avhdx")):
             merged_path = parent.path  # Hyper-V merges the file of a checkpoint into the one below it.
-        size += parent.file_bytes
-        path = parent.parent.lower()
+    size = sum(file.file_bytes for file in chain)
     return replace(disk, kind=DiskKind.DYNAMIC, path=merged_path, file_bytes=min(size, disk.size_bytes))
 
 

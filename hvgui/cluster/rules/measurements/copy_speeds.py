@@ -1,6 +1,6 @@
 """What earlier copies say about the speed of a real storage system, or of a node's own drive.
 
-They limit each job on it. Its bandwidth isn't lowered, because one slow copy says little about what all guests get.
+They limit each job on it. A SAN's bandwidth isn't lowered, because one slow copy says little about what guests get.
 """
 
 from __future__ import annotations
@@ -18,6 +18,8 @@ from hvgui.cluster.rules.storage.offloading import ODX_COPY_GAIN
 
 MAX_COPIES = 20
 """Only the newest count, so that a storage system that was replaced is forgotten."""
+ASSUMED_DRIVE_BYTES_PER_SECOND = 100_000_000.0
+"""The speed of a node's own drive, unless an earlier copy tells it. An estimate, for a SATA disk of 2009."""
 
 
 def san_of(cluster: Cluster, file: VirtualDisk) -> San | None:
@@ -48,6 +50,13 @@ def copy_speed_on_drives(cluster: Cluster, files: Iterable[VirtualDisk]) -> floa
     """Return the bytes per second of the slowest drive with one of these files. None: no earlier copy tells."""
     drives = (drive_of(cluster, file) for file in files)
     return min((median(drive.copy_speeds) for drive in drives if drive is not None and drive.copy_speeds), default=None)
+
+
+def drive_bytes_per_second(drive: NodeDrive | None) -> float:
+    """Return what all jobs together get of a node's own drive. An earlier copy on it has both read and written."""
+    if drive is None or not drive.copy_speeds:
+        return ASSUMED_DRIVE_BYTES_PER_SECOND
+    return 2.0 * median(drive.copy_speeds)
 
 
 def job_bytes_per_second(cluster: Cluster, files: Iterable[VirtualDisk]) -> float:

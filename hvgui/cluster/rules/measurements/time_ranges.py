@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Sequence
+from math import inf
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -23,6 +24,7 @@ from hvgui.cluster.records.storage import (
     NodeDriveKey,
     San,
     StorageJob,
+    StoragePath,
     StorageRoute,
     TimedJob,
     VirtualDisk,
@@ -36,7 +38,7 @@ from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.unread_sizes import max_unread_bytes
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.measurements.copy_speeds import san_of, speeds_without_odx, storage_of
-from hvgui.cluster.rules.measurements.timed_jobs import TimedPace, telling_jobs, timed_jobs_of
+from hvgui.cluster.rules.measurements.timed_jobs import TimedPace, pace_in_company, telling_jobs, timed_jobs_of
 from hvgui.cluster.rules.measurements.vm_migration_history import ForecastMove, with_own_records
 from hvgui.cluster.rules.storage import offloading
 from hvgui.cluster.rules.storage.node_drives import drive_of, drive_title
@@ -49,7 +51,7 @@ SLOWEST_COPY, FASTEST_COPY = 25e6, 600e6
 _SLOWEST_ODX_COPY = 200e6
 """The slowest published copy with ODX (M1)."""
 _SLOWEST_ZEROS = 18e6
-"""The slowest published creation of a fixed disk (F3)."""
+"""The slowest published creation of a fixed disk (F3). It was on a node's own drive, and counts for all work there."""
 _FASTER_THAN_ASSUMED = 2.0
 """Nobody has published times of flash, so it may be this much faster than the assumed bandwidth. An estimate."""
 _POOL_SLOWER = 6.0
@@ -84,6 +86,17 @@ class WorkKind(enum.Enum):
     SAVED_STATE = enum.auto()
 
 
+class Way(NamedTuple):
+    """What the bytes of a job cross, apart from the storage of its file."""
+
+    original: VirtualDisk | None = None
+    """The file that is read. None: there is none, or it's outside the cluster."""
+    connections: Sequence[Link | StoragePath] = ()
+
+
+_DIRECT = Way()
+
+
 class _Speeds(NamedTuple):
     """The bytes per second of a job that sends every byte."""
 
@@ -114,6 +127,7 @@ def storage_work(
     offload: Offload,
     unread_bytes: int = 0,
     route: StorageRoute | None = None,
+    way: Way = _DIRECT,
 ) -> StorageWork | None:
     """Return how long work on a file, or beside it, may take. None: the simulation's time rests on no guess.
 
@@ -124,16 +138,16 @@ def storage_work(
     refs_seconds = _seconds_if_unread_refs(cluster, kind, file, size_bytes)
     if offload.is_metadata_only and refs_seconds is None:
         return None
-    san = san_of(cluster, file)
-    slow, fast, guess = _speeds(cluster, storage_of(cluster, file), kind, offload)
-    if guess is Guess.EARLIER_COPIES and route is not None and route.job is StorageJob.CLONE:
-        slow /= 2  # The lab copies the files once, but the real cluster exports them and imports them.
-    slow, fast, guess = _include_timed_jobs(_Speeds(slow, fast, guess), timed_jobs_of(cluster, file), kind)
+    (slow, fast, guess), doubted = _speeds_of_route(cluster, kind, file, offload, route, way)
+    if in_company := pace_in_company(cluster, file, route, size_bytes):
+        slow = max(slow, in_company.slow)
+        fast = max(fast, in_company.fast)
     low_seconds = size_bytes / fast
-    odx_seconds = None if san is None else _seconds_if_unknown_odx(cluster, kind, file, san, size_bytes)
+    odx_seconds = _seconds_if_unknown_odx(cluster, kind, file, way.original, size_bytes)
     if odx_seconds is not None:
         low_seconds = min(low_seconds, odx_seconds)
         guess = guess if guess is Guess.STORAGE_SPEED else Guess.ODX
+    san = san_of(cluster, doubted)
     if refs_seconds is not None:
         low_seconds = min(low_seconds, refs_seconds)
         # The speed of a node's own drive is the larger unknown.
@@ -143,13 +157,47 @@ def storage_work(
         guess = Guess.FILE_SIZE
     if guess is None:
         return None
-    high_seconds = (size_bytes + unread_bytes) / slow
-    san_id = None if san is None else san.id
-    depends_on_odx = odx_seconds is not None
-    drive = _drive_key(cluster, file)
     return StorageWork(
-        size_bytes, low_seconds, high_seconds, guess, san_id, file.volume, unread_bytes, route, depends_on_odx, drive
+        size_bytes,
+        low_seconds,
+        high_seconds=(size_bytes + unread_bytes) / slow,
+        guess=guess,
+        san=None if san is None else san.id,
+        volume=doubted.volume,
+        unread_bytes=unread_bytes,
+        route=route,
+        depends_on_odx=odx_seconds is not None,
+        drive=_drive_key(cluster, doubted),
     )
+
+
+def _speeds_of_route(
+    cluster: Cluster, kind: WorkKind, file: VirtualDisk, offload: Offload, route: StorageRoute | None, way: Way
+) -> tuple[_Speeds, VirtualDisk]:
+    """Return the speeds that the slowest device allows, and a file on the storage that their guess is about."""
+    storage = storage_of(cluster, file)
+    is_within_one = way.original is not None and storage is not None and storage_of(cluster, way.original) is storage
+    written = _speeds(cluster, storage, kind, offload, route, crossings=2 if is_within_one else 1)
+    devices = [(_include_timed_jobs(written, timed_jobs_of(cluster, file), kind), file)]
+    if way.original is not None and not is_within_one:
+        devices.append((_speeds(cluster, storage_of(cluster, way.original), kind, offload, route), way.original))
+    devices += [(_speeds_of_connection(cluster, connection), file) for connection in way.connections]
+    slow = min(speeds.slow for speeds, _ in devices)
+    fast = min(speeds.fast for speeds, _ in devices)
+    # A guess doesn't matter if another device is surely slower. The destination is named first, and a guess before
+    # earlier copies.
+    doubts = [(speeds.guess, place) for speeds, place in devices if speeds.guess is not None and speeds.slow < fast]
+    guess, doubted = min(doubts, key=lambda doubt: doubt[0] is Guess.EARLIER_COPIES, default=(None, file))
+    return _Speeds(slow, fast, guess), doubted
+
+
+def _speeds_of_connection(cluster: Cluster, connection: Link | StoragePath) -> _Speeds:
+    if isinstance(connection, StoragePath):
+        return _Speeds(connection.bytes_per_second, connection.bytes_per_second, None)
+    speed = connection.goodput_bytes_per_second or inf  # A link that is down holds the job up, but only for a moment.
+    if _is_unread(cluster, connection):
+        return _Speeds(speed, speed * _UNREAD_LINK_FASTER, Guess.LINK_SPEED)
+    return _Speeds(speed, speed, None)
 
 
 def _drive_key(cluster: Cluster, file: VirtualDisk) -> NodeDriveKey | None:
@@ -193,18 +241,30 @@ def copy_work(cluster: Cluster, vm: VirtualMachine) -> StorageWork | None:
     return storage_work(cluster, WorkKind.COPY, vm.disks[0], known_bytes, offloading.NO_OFFLOAD, unread_bytes)
 
 
-def _speeds(cluster: Cluster, storage: San | NodeDrive | None, kind: WorkKind, offload: Offload) -> _Speeds:
+def _speeds(
+    cluster: Cluster,
+    storage: San | NodeDrive | None,
+    kind: WorkKind,
+    offload: Offload,
+    route: StorageRoute | None,
+    crossings: int = 1,
+) -> _Speeds:
+    """Earlier and published copies have both read and written, so `crossings` only divides a known bandwidth."""
     gain = offload.gain if offload.is_inside_array else 1.0
     if storage is not None and storage.copy_speeds:
         speeds = speeds_without_odx(storage)
         margin = _MARGIN_OF_FEW if len(speeds) < _FEW_COPIES else _MARGIN_OF_MANY
         fastest = max(speeds) * _ZEROS_FASTER if kind is WorkKind.ZEROS else max(speeds)
-        return _Speeds(gain * min(speeds) / margin, gain * fastest * margin, Guess.EARLIER_COPIES)
+        slowest = min(speeds)
+        if route is not None and route.job is StorageJob.CLONE:
+            slowest /= 2  # The lab copies the files once, but the real cluster exports them and imports them.
+        return _Speeds(gain * slowest / margin, gain * fastest * margin, Guess.EARLIER_COPIES)
     if not isinstance(storage, San):
-        return _Speeds(SLOWEST_COPY, FASTEST_COPY, Guess.STORAGE_SPEED)
+        return _Speeds(_SLOWEST_ZEROS, FASTEST_COPY, Guess.STORAGE_SPEED)
     san = storage
     if source_of(cluster, Input.STORAGE_SPEED, san).is_known:
-        return _Speeds(gain * san.bytes_per_second, gain * san.bytes_per_second, None)
+        speed = gain * san.bytes_per_second / crossings
+        return _Speeds(speed, speed, None)
     if san.is_pool:
         rate = max(path_bytes_per_second(cluster, node, san.id) for node in cluster.nodes) or san.bytes_per_second
         return _Speeds(rate / _POOL_SLOWER, rate * _FASTER_THAN_ASSUMED, Guess.STORAGE_SPEED)
@@ -245,11 +305,14 @@ def _seconds_if_unread_refs(cluster: Cluster, kind: WorkKind, file: VirtualDisk,
 
 
 def _seconds_if_unknown_odx(
-    cluster: Cluster, kind: WorkKind, file: VirtualDisk, san: San, size_bytes: int
+    cluster: Cluster, kind: WorkKind, file: VirtualDisk, original: VirtualDisk | None, size_bytes: int
 ) -> float | None:
     """Return the time with ODX, if that isn't known and would matter."""
-    if source_of(cluster, RecordFact.ODX, san).is_known or kind is WorkKind.SAVED_STATE:
+    san = san_of(cluster, file)
+    if san is None or source_of(cluster, RecordFact.ODX, san).is_known or kind is WorkKind.SAVED_STATE:
         return None
+    if original is not None and san_of(cluster, original) is not san:
+        return None  # An array only copies within itself.
     if file.volume is not None and cluster.volumes[file.volume].file_system is FileSystem.REFS:
         return None
     if kind is WorkKind.ZEROS:

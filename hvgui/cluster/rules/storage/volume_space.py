@@ -159,6 +159,16 @@ class StoragePlace(NamedTuple):
         return tuple(vm for vm in on_node if self.holds_any(cluster, cluster.vms[vm].disks))
 
 
+def summed_by_place(cluster: Cluster, files: Iterable[VirtualDisk]) -> list[VirtualDisk]:
+    """Return the first file of each place, with the bytes of all these files there."""
+    by_place: dict[StoragePlace, VirtualDisk] = {}
+    for file in files:
+        place = StoragePlace.of(cluster, file)
+        first = by_place.get(place)
+        by_place[place] = file if first is None else replace(first, file_bytes=first.file_bytes + file.file_bytes)
+    return list(by_place.values())
+
+
 def places_of(cluster: Cluster, disks: Iterable[VirtualDisk]) -> list[StoragePlace]:
     """Return where the files of some disks are, each place once."""
     return list(dict.fromkeys(StoragePlace.of(cluster, disk) for disk in disks))

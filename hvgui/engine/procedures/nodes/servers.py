@@ -17,8 +17,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.procedures.nodes import membership
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
-from hvgui.engine.state.flows import LinkRows
-from hvgui.engine.storage import pool
+from hvgui.engine.storage import lost_access, pool
 from hvgui.requests.nodes.servers import NewServer, RemoveServer, ReplaceProcessors
 
 if TYPE_CHECKING:
@@ -60,6 +59,9 @@ def remove_server(world: World, request: RemoveServer) -> None:
         world.pending.freed_nodes,
     ):
         by_node.pop(node, None)
+    # No flow may cross the server when its links go.
+    lost_access.recheck_transfers(world)
+    lost_access.reevaluate(world)
     _update_tables(world)
     world.watch.narrow(max(world.cluster.nodes, default=-1) + 1)
     # The reasons why VMs can't start list every existing server.
@@ -115,13 +117,7 @@ def _without(nodes: tuple[NodeId, ...], node: NodeId) -> tuple[NodeId, ...]:
 
 def _update_tables(world: World) -> None:
     """Update all tables that have rows or columns for servers and links."""
-    rows = LinkRows(world.cluster.links, world.cluster.sans, world.cluster.nodes)
-    places = world.rows.places_in(rows)
-    world.flows.sharing.renumber(places, rows.capacities(world.cluster))
-    for vm, stream in list(world.streams.items()):
-        if stream.link is not None:
-            world.streams[vm] = replace(stream, link=places[stream.link])
-    world.rows = rows
+    record_updates.renumber_links(world)
     world.guests.update_nodes(world.cluster)
 
 

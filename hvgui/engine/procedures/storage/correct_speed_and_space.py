@@ -12,14 +12,15 @@ from hvgui.cluster.rules.knowledge.corrected_records import with_copy_speeds
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.sources import note_correction, note_entered
 from hvgui.cluster.rules.knowledge.volume_facts import note_entered_use
-from hvgui.cluster.rules.measurements.copy_speeds import drive_with_copies
+from hvgui.cluster.rules.measurements.copy_speeds import drive_bytes_per_second, drive_with_copies
 from hvgui.cluster.rules.measurements.timed_jobs import storage_with_job
 from hvgui.cluster.rules.storage.node_drives import drive_title
 from hvgui.cluster.rules.storage.storage_access import path_bytes_per_second
 from hvgui.cluster.values.units import format_bytes, format_rate, format_seconds
+from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_san, about_volumes
-from hvgui.engine.storage import io as storage_io
+from hvgui.engine.storage.transfers import reroute_all
 from hvgui.requests.storage.correct_speed_and_space import (
     CorrectDriveSpace,
     CorrectSanSpeed,
@@ -44,7 +45,7 @@ def _correct_speed(world: World, request: CorrectSanSpeed) -> None:
     _put_with_speed(world, san)
     speed = f"{format_rate(san.bytes_per_second)} and {san.iops:,.0f} IOPS"
     world.log_event("input-corrected", f"The speed of {san.name} was corrected to {speed}", details=about_san(san.id))
-    _update_transfers(world)
+    reroute_all(world)
 
 
 @handles(EnterCopyTime)
@@ -59,7 +60,7 @@ def _enter_copy_time(world: World, request: EnterCopyTime) -> None:
     _put_with_speed(world, san)
     world.cluster.put(record.sources)
     world.log_event("input-corrected", f"An earlier copy on {san.name} was entered: {took}", details=about_san(san.id))
-    _update_transfers(world)
+    reroute_all(world)
 
 
 @handles(EnterJobTime)
@@ -74,15 +75,24 @@ def _enter_job_time(world: World, request: EnterJobTime) -> None:
     san = cluster.sans[cluster.luns[volume.lun].san]
     cluster.put(storage_with_job(san, request.timed_job(cluster)))
     world.log_event("input-corrected", f"A job on {volume.name} was entered: {took}", details=about_volumes(volume))
-    _update_transfers(world)
+    reroute_all(world)
 
 
 def _put_drive(world: World, drive: NodeDrive, work: str, took: str) -> None:
     """Keep a drive that has learned a speed. `work` and `took` say from what."""
-    world.cluster.put(drive)
+    _keep_drive(world, drive)
     text = f"{work} on {drive_title(world.cluster, drive)} was entered: {took}"
     world.log_event("input-corrected", text, node=drive.node)
-    _update_transfers(world)
+    reroute_all(world)
+
+
+def _keep_drive(world: World, drive: NodeDrive) -> None:
+    """Keep a drive, and give it its speed. One that had no record becomes a device of its own."""
+    is_new = drive.key not in world.cluster.node_drives
+    world.cluster.put(drive)
+    if is_new:
+        record_updates.renumber_links(world)
+    world.flows.sharing.set_capacity(world.rows.drive(drive.node, drive), drive_bytes_per_second(drive))
 
 
 def _put_with_speed(world: World, san: San) -> None:
@@ -99,19 +109,13 @@ def _put_with_speed(world: World, san: San) -> None:
         sharing.set_capacity(world.rows.path(node, san.id), path_bytes_per_second(cluster, node, san.id))
 
 
-def _update_transfers(world: World) -> None:
-    for task in sorted(world.procedures):
-        world.procedures[task].storage_changed(world)
-    storage_io.share(world)
-
-
 @handles(SetOdx)
 def _set_odx(world: World, request: SetOdx) -> None:
     san = replace(world.cluster.sans[request.san], odx=request.supported)
     world.cluster.put(san)
     text = f"ODX of {san.name} was turned {'on' if request.supported else 'off'}"
     world.log_event("input-corrected", text, details=about_san(san.id))
-    _update_transfers(world)
+    reroute_all(world)
 
 
 @handles(SetFileSystem)
@@ -120,14 +124,15 @@ def _set_file_system(world: World, request: SetFileSystem) -> None:
     world.cluster.put(volume)
     text = f"The file system of {volume.name} was set to {request.file_system.value}"
     world.log_event("input-corrected", text, details=about_volumes(volume))
-    _update_transfers(world)
+    reroute_all(world)
 
 
 @handles(CorrectDriveSpace)
 def _correct_drive(world: World, request: CorrectDriveSpace) -> None:
     cluster = world.cluster
     drive = request.outcome(cluster)
-    cluster.put(drive)
+    _keep_drive(world, drive)
+    reroute_all(world)
     world.pending.vm_changed(*cluster.vms_on(drive.node))
     world.pending.placement_changed()
     text = f"The free space of {drive_title(cluster, drive)} was corrected to {format_bytes(request.free_bytes)}"

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.storage import StoragePath
+from hvgui.cluster.rules.legacy_engine_rules import jobs_have_short_routes
 from hvgui.cluster.rules.storage.storage_access import USUAL_LATENCY_SECONDS, path_bytes_per_second
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 from hvgui.cluster.values.units import format_link_speed, format_seconds
@@ -16,6 +17,7 @@ from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.event_details import about_luns, about_networks, about_san
 from hvgui.engine.storage import coordinators
 from hvgui.engine.storage import io as storage_io
+from hvgui.engine.storage.transfers import reroute_all
 from hvgui.requests.core.request import node_names
 from hvgui.requests.storage.sans import (
     FailLun,
@@ -95,6 +97,8 @@ def set_path_speed(world: World, node: NodeId, san: SanId, bytes_per_second: flo
         "path-speed", f"{text} has a speed of {format_link_speed(bytes_per_second)}", node=node, details=about_san(san)
     )
     _recheck_access(world, ())
+    if not jobs_have_short_routes(world.cluster):
+        reroute_all(world)  # A slow path to iSCSI becomes a part of the routes.
 
 
 def _path(world: World, node: NodeId, san: SanId) -> StoragePath:
@@ -139,9 +143,7 @@ def set_san_latency(world: World, request: SetSanLatency) -> None:
         level,
         details=about_san(san.id),
     )
-    for task in sorted(world.procedures):
-        world.procedures[task].storage_changed(world)
-    storage_io.share(world)
+    reroute_all(world)
 
 
 @handles(SetSanNetwork)

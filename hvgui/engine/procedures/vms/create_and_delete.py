@@ -17,6 +17,7 @@ from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure, log_st
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import procedure_fields
+from hvgui.engine.storage import lost_access
 from hvgui.engine.storage.transfers import write
 from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm, new_machine
 
@@ -52,6 +53,7 @@ def create(world: World, request: NewVm) -> TaskId:
 def _delete(world: World, request: DeleteVm) -> None:
     vm = world.cluster.vms[request.vm]
     remove(world, vm, deletes_files=request.delete_files)
+    lost_access.recheck_transfers(world)
     more = " with its files" if request.delete_files else ""
     details = EventDetails(vms=(vm.id,), former_name=vm.name)
     world.log_event("vm-deleted", f"{vm.name} was deleted{more}", node=vm.owner, details=details)

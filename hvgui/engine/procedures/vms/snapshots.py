@@ -43,8 +43,10 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.knowledge.corrected_records import with_demand
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.legacy_engine_rules import jobs_have_short_routes
 from hvgui.cluster.rules.storage.offloading import NO_OFFLOAD, Offload, merging_offload
 from hvgui.cluster.rules.storage.storage_access import Access, disk_access
+from hvgui.cluster.rules.storage.volume_space import summed_by_place
 from hvgui.cluster.rules.vms.new_checkpoint import disks_above_snapshot, with_new_checkpoint
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -54,7 +56,7 @@ from hvgui.engine.state import record_updates
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
 from hvgui.engine.storage import growth as storage_growth
-from hvgui.engine.storage import transfers
+from hvgui.engine.storage import legacy_routes, transfers
 from hvgui.requests.bases import FreeVmRequest
 from hvgui.requests.checks.merging import Merging, merging_of, next_merging, room_problem, state_problem
 from hvgui.requests.checks.storage_checks import vms_above
@@ -365,6 +367,16 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
     max_bytes_per_second: float | None = None
     is_inside_array: bool = False
     """These three fields are the merge's `offload`, which is decided when it begins. None: there is no maximum."""
+    parts: tuple[VirtualDisk, ...] = ()
+    """For each place with data that is still to be merged, a file there with all its bytes. The first is in progress.
+
+    It's empty in labs of older versions, in which all is merged beside the VM's saved state.
+    """
+
+    @property
+    def later_bytes(self) -> int:
+        """Return how much is merged after the part in progress."""
+        return sum(part.file_bytes for part in self.parts[1:])
 
     @property
     def offload(self) -> Offload:
@@ -375,7 +387,11 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
         _finish_merge(world, self)
 
     def flow_ended(self, world: World) -> None:
-        _finish_merge(world, self)
+        if len(self.parts) > 1 and self.flow is not None:
+            world.flows.close(self.flow)
+            _merge_part(world, replace(self, parts=self.parts[1:], flow=None))
+        else:
+            _finish_merge(world, self)
 
     def cancel(self, world: World) -> None:
         _mark_snapshot(world, self.vm, self.snapshot, is_put_off=True)
@@ -391,7 +407,7 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
         _end_merge(world, self, TaskState.FAILED, f"was interrupted because {cause}")
 
     def storage_changed(self, world: World) -> None:
-        transfers.reroute_transfer(world, self, self.flow, self.offload)
+        transfers.reroute_transfer(world, self, self.flow, self.offload, next(iter(self.parts), None))
 
     def report_end(self, world: World, state: TaskState, text: str) -> None:
         """End the task. A merge that is only a part of its task goes on with the rest instead."""
@@ -505,6 +521,7 @@ def begin_merge(
     else:
         record_updates.enter(world, task, Phase.MERGING)
     offload = _offload_of_merge(world, merging)
+    parts = [] if jobs_have_short_routes(world.cluster) else summed_by_place(world.cluster, merging.moved_files)
     procedure = kind(
         **procedure_fields(world, task, vm, vm.owner),
         snapshot=merging.lower.id,
@@ -512,18 +529,25 @@ def begin_merge(
         gain=offload.gain,
         max_bytes_per_second=None if offload.max_bytes_per_second == inf else offload.max_bytes_per_second,
         is_inside_array=offload.is_inside_array,
+        parts=tuple(parts),
     )
     size_text = marked(format_bytes(size), source_of(world.cluster, RecordFact.FILE_SIZES, vm).is_guess)
     text = f"The files of {vm.name}'s {in_terms_of(world.cluster.profile, 'snapshots')} are being merged, {size_text}"
     world.log_event("merge-began", text, vm=vm.id, node=vm.owner, task=task)
-    flow = transfers.open_state_flow(world, task, vm, float(max(1, size)), offload)
+    _merge_part(world, procedure)
+    return task
+
+
+def _merge_part(world: World, procedure: MergeProcedure) -> None:
+    vm = world.cluster.vms[procedure.vm]
+    part = next(iter(procedure.parts), None)
+    size_bytes = procedure.size_bytes if part is None else part.file_bytes
+    flow = transfers.open_state_flow(world, procedure.task, vm, float(max(1, size_bytes)), procedure.offload, part)
     if flow is None:
-        keep_until(
-            world, procedure, size / offload.local_bytes_per_second(transfers.local_speed(world.cluster, vm.disks[:1]))
-        )
+        drive_speed = legacy_routes.local_speed(world.cluster, vm.disks[:1])
+        keep_until(world, procedure, size_bytes / procedure.offload.local_bytes_per_second(drive_speed))
     else:
         keep(world, replace(procedure, flow=flow))
-    return task
 
 
 # The result of a merge

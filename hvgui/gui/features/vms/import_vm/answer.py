@@ -99,7 +99,9 @@ def _from_forecast(job: ImportJob) -> Brief:
     elif _copies_unbounded_files(job):
         times = _as_minimums(job, forecast_times(forecast.preview, only_fast_end=True))
     brief = replace(brief, figures=_with_sizes(job, times))
-    return with_reasons(brief, (slowed_text(job, job.place), _where_files_go(job), _memory_left_behind(job)))
+    return with_reasons(
+        brief, (slowed_text(job, job.place, *job.sources), _where_files_go(job), _memory_left_behind(job))
+    )
 
 
 def _copies_unbounded_files(job: ImportJob) -> bool:
@@ -246,7 +248,7 @@ def _while_running(job: ImportJob) -> Brief:
     figures = list(_as_minimums(job, running_times(job)))
     if job.parts.have_active:
         sentence = tr("Copying the files")
-        quiet_line = slowed_text(job, job.place) or _where_files_go(job)
+        quiet_line = slowed_text(job, job.place, *job.sources) or _where_files_go(job)
         if is_load_known(job, job.place):
             figures += speed_figures(job)
         figures += islice(_sizes(job), max(0, _MAX_FIGURES - len(figures)))

@@ -24,7 +24,7 @@ def import_views(job: ImportJob, change: SpaceChange) -> list[GraphView]:
     """Return the views of any copy, with the steps of an import behind them."""
     size_bytes = sum(disk.file_bytes for vm in job.records for disk in vm.disks)
     names = ["Copy reads", "Copy writes"] if _reads_where_it_writes(job) else ["Copy"]
-    views = copy_views(job, job.place, size_bytes, change, names=names)
+    views = copy_views(job, job.place, size_bytes, change, names=names, others=job.sources)
     bands = shade_steps(job)
     return [replace(view, bands=bands) if view.name in ("traffic", "wait") else view for view in views]
 
