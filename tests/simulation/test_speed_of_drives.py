@@ -52,6 +52,10 @@ def test_timed_job_narrows_the_next_one_on_its_route(lab: Lab, job: str) -> None
 @pytest.mark.parametrize("job", JOBS)
 def test_entered_copy_narrows_every_job_on_its_drive(lab: Lab, job: str, megabytes_per_second: int) -> None:
     lab.ask("enter-copy-time", drive="D:", size=f"{100 * megabytes_per_second} MB", took="100 s")
+    if source := JOBS[job][2]:
+        half_known = range_of(lab, job)
+        assert (half_known.guess, half_known.storage) == (Guess.STORAGE_SPEED, "E: on MILL-HV1")
+        lab.ask("enter-copy-time", drive=source, size=f"{100 * megabytes_per_second} MB", took="100 s")
     after = range_of(lab, job)
     assert after.guess is Guess.EARLIER_COPIES
     assert after.seconds == pytest.approx(after.size_bytes / 2**20 / megabytes_per_second, rel=0.1, abs=3)

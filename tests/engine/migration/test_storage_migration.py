@@ -41,18 +41,18 @@ def used(one: Lab) -> tuple[int, int]:
     return volumes[VOLUME1].used_bytes // GIB, volumes[VOLUME2].used_bytes // GIB
 
 
-def test_files_move_at_the_speed_of_the_slower_side_while_the_vm_runs() -> None:
-    """Every block is read and written once: time = size / slower of the two."""
+def test_files_move_at_half_the_speed_of_their_san_while_the_vm_runs() -> None:
+    """Every block is read and written once, and here one SAN carries both."""
     one = lab()
     one.ask(TO_2)
     one.until(1.0)
     assert (one.vm.state, used(one)) == (VmState.RUNNING, (10, 10))
     one.until_quiet()
-    assert (one.ended().ended_ns or 0) / 1e9 == pytest.approx(10 * GIB / 125e6, rel=0.01)
+    assert (one.ended().ended_ns or 0) / 1e9 == pytest.approx(2 * 10 * GIB / 125e6, rel=0.01)
     (disk,) = one.vm.disks
     assert (disk.volume, disk.path) == (VOLUME2, "C:\\ClusterStorage\\Volume2\\VM00\\system0.vhd")
     assert used(one) == (0, 12), "its memory file has moved as well"
-    assert one.ended().message == "Moving the storage of VM00 to Volume2 succeeded in 1 min 26 s: 10 GB moved"
+    assert one.ended().message == "Moving the storage of VM00 to Volume2 succeeded in 2 min 52 s: 10 GB moved"
     assert violations(one.world) == []
 
 

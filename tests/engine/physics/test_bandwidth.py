@@ -24,7 +24,7 @@ def textbook(capacities: list[float], flows: Flows) -> dict[int, float]:
     while rising:
         room = min(cap - rates[flow] for flow, (_, cap) in flows.items() if flow in rising)
         for link, capacity in enumerate(capacities):
-            mine = [flow for flow, (links, _) in flows.items() if link in links]
+            mine = [flow for flow, (links, _) in flows.items() for crossed in links if crossed == link]
             up = sum(flow in rising for flow in mine)
             if up:
                 room = min(room, (capacity - sum(rates[flow] for flow in mine)) / up)
@@ -33,7 +33,7 @@ def textbook(capacities: list[float], flows: Flows) -> dict[int, float]:
         full = {
             link
             for link, capacity in enumerate(capacities)
-            if sum(rates[flow] for flow, (links, _) in flows.items() if link in links) >= capacity * (1 - 1e-12)
+            if sum(rates[flow] * links.count(link) for flow, (links, _) in flows.items()) >= capacity * (1 - 1e-12)
         }
         rising = {
             flow
@@ -68,7 +68,9 @@ def networks(draw: st.DrawFn) -> tuple[list[float], Flows]:
     capacities = draw(st.lists(st.sampled_from([1.0, 2.5, 10.0, 117.7, 0.3]), min_size=links, max_size=links))
     flows: Flows = {}
     for number in range(draw(st.integers(0, 14))):
-        route = draw(st.lists(st.integers(0, links - 1), min_size=1, max_size=2, unique=True))
+        # Migrations have two links, and share them with jobs whose routes are longer.
+        short_route = st.lists(st.integers(0, links - 1), min_size=1, max_size=2, unique=True)
+        route = draw(st.one_of(short_route, short_route, st.lists(st.integers(0, links - 1), min_size=2, max_size=6)))
         cap = draw(st.one_of(st.just(inf), st.floats(0.01, 50.0)))
         flows[number] = (tuple(route), cap)
     return capacities, flows
@@ -93,11 +95,11 @@ def test_allocation_matches_the_textbook_algorithm(network: tuple[list[float], F
 @given(networks())
 def test_solving_from_scratch_gives_the_same_result(network: tuple[list[float], Flows]) -> None:
     capacities, flows = network
-    pairs = [(*links, len(capacities))[:2] for links, _ in flows.values()]
-    ends = np.array(pairs, dtype=np.int64).reshape(-1, 2)
+    routes = [(*links, *[len(capacities)] * 6)[:6] for links, _ in flows.values()]
+    ends = np.array(routes, dtype=np.int64).reshape(-1, 6)
     caps = np.array([cap for _, cap in flows.values()])
     levels = progressive_filling(np.array([*capacities, inf]), ends, caps)
-    rates = np.minimum(np.minimum(levels[ends[:, 0]], levels[ends[:, 1]]), caps)
+    rates = np.minimum(levels[ends].min(axis=1), caps)
     assert dict(zip(flows, rates.tolist(), strict=True)) == pytest.approx(textbook(capacities, flows), rel=1e-6)
 
 

@@ -19,7 +19,7 @@ from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
-from hvgui.engine.physics.job_queues import count_operations, count_queued, wait_seconds
+from hvgui.engine.physics.job_queues import JOB_OPERATIONS, count_operations, count_queued, wait_seconds
 from hvgui.engine.state.world import Recorder
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
@@ -171,9 +171,15 @@ def test_formula_agrees_with_the_measurements_as_the_guide_says():
         rows = list(csv.DictReader(file))
     idle_ms = {row["cores"]: float(row["neighbor_ms"]) for row in rows if row["job"] == "none"}
     ratios = []
+    in_shown_range = 0
     for row in (row for row in rows if row["job"] != "none"):
         operations = int(row["requests_in_flight"]) * int(row["request_kib"]) / 1024
         added_ms = 1000 * wait_seconds(count_queued(operations, 1.0), float(row["job_mb_per_s"]) * 1e6)
         ratios.append(float(row["neighbor_ms"]) / (idle_ms[row["cores"]] + added_ms))
+        # hvgui never knows the queue depth, and shows a quarter to four times the wait behind the assumed one.
+        assumed_ms = 1000 * wait_seconds(count_queued(JOB_OPERATIONS, 1.0), float(row["job_mb_per_s"]) * 1e6)
+        measured_ms = float(row["neighbor_ms"]) - idle_ms[row["cores"]]
+        in_shown_range += assumed_ms / 4 <= measured_ms <= assumed_ms * 4
+    assert in_shown_range == 18
     within = [sum(1 / factor <= ratio <= factor for ratio in ratios) for factor in (4, 2)]
     assert (len(ratios), within, round(median(ratios)), round(max(ratios))) == (28, [24, 12], 2, 12)

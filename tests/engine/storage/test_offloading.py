@@ -89,9 +89,9 @@ def test_odx_copies_inside_the_array_and_reports_the_bytes_of_the_files(load) ->
     lab.ask("move-storage", vm="APP", volume="Volume2")
     lab.run(seconds=2)
     (progress,) = migration_progress(lab.world)
-    assert progress.link_bytes_per_second == pytest.approx(5 * SAN_RATE)
-    assert progress.rest_bytes == pytest.approx(size_bytes - 2 * 5 * SAN_RATE)
-    assert list(lab.world.flows.sharing.links_of.values()) == [(lab.world.rows.san(lab.sans[0].id),)]
+    assert progress.link_bytes_per_second == pytest.approx(5 * SAN_RATE / 2), "the array reads and writes"
+    assert progress.rest_bytes == pytest.approx(size_bytes - 2 * progress.link_bytes_per_second)
+    assert list(lab.world.flows.sharing.links_of.values()) == [(lab.world.rows.san(lab.sans[0].id),) * 2]
 
 
 def test_odx_does_not_help_a_copy_to_refs(load) -> None:
@@ -99,7 +99,7 @@ def test_odx_does_not_help_a_copy_to_refs(load) -> None:
     add_volume(lab)
     lab.ask("set-file-system", volume="Volume2", file_system="ReFS")
     size_bytes = lab.vms[0].disks[0].file_bytes
-    assert timed(lab, "move-storage", vm="APP", volume="Volume2") == pytest.approx(size_bytes / SAN_RATE)
+    assert timed(lab, "move-storage", vm="APP", volume="Volume2") == pytest.approx(2 * size_bytes / SAN_RATE)
 
 
 def test_running_job_speeds_up_when_odx_is_turned_on(load) -> None:

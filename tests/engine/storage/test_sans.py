@@ -263,7 +263,8 @@ def test_state_transfer_is_redirected_when_the_path_fails() -> None:
     lab.until(5.0)
     lab.ask(FailPath(NODE2, SAN))
     (flow,) = lab.world.flows.sharing.links_of.values()
-    assert flow == (lab.world.rows.up((NODE2, CLIENTS)), lab.world.rows.down((NODE1, CLIENTS)))
+    rows = lab.world.rows
+    assert flow == (rows.up((NODE2, CLIENTS)), rows.down((NODE1, CLIENTS)), rows.path(NODE1, SAN), rows.san(SAN))
     lab.until_quiet()
     assert state(lab) is VmState.SAVED
     whole = STATE_BYTES / 125e6

@@ -5,21 +5,26 @@ from __future__ import annotations
 import hashlib
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.generation import GENERATION
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.samples import sample
+from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.nodes.random_failures import StartChaos
+from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.vms.import_and_clone import CloneVm
 from tests.harness.clusters.first_lab import first_lab
 
-KNOWN = {12: "9e1d75518bedb7c1"}
+KNOWN = {12: "b560018db4af248f"}
 """By generation, the digest of what happens in the night below."""
 
 
@@ -44,6 +49,9 @@ def test_changed_results_require_a_higher_generation() -> None:
     vms = [VmId(number) for number in range(3)]
     asked = (LiveMigrate(vms[0], NodeId(1)), QuickMigrate(vms[1], NodeId(1)), MoveVm(vms[2], NodeId(1)))
     happened = _night(sample("small-business"), *asked) + _night(first_lab(), asked[0])
+    copy = CloneVm(vms[0], "COPY", "00000000-0000-4000-8000-000000000001", to=NodeId(1))
+    disk = AddDisks(vms[1], (NewDisk(DiskKind.FIXED, "new", 20 * GIB, volume=VolumeId(0)),))
+    happened += _night(sample("small-business"), copy, disk, MoveStorage(vms[2], VolumeId(1)))
     assert len(happened) > 100
     digest = hashlib.sha256("\n".join(happened).encode()).hexdigest()[:16]
     assert KNOWN.get(GENERATION) == digest, f"KNOWN = {{{GENERATION}: {digest!r}}}"

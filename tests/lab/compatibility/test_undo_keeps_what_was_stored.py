@@ -73,7 +73,7 @@ def test_undoing_a_note_changes_nothing_else(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize("name", [name for name in NAMES if name.startswith(("labs/0.8", "labs/0.9"))])
+@pytest.mark.parametrize("name", [name for name in NAMES if name.startswith(("labs/0.8", "labs/0.9", "labs/0.11"))])
 def test_recent_lab_replays_with_the_same_events(name: str, tmp_path: Path) -> None:
     path = copy_of(name, tmp_path)
     keep_only_first_states(path)

@@ -1,4 +1,4 @@
-"""A step that writes disks teaches the speed of its route, if it ran alone."""
+"""A step that writes disks teaches the speed of its route. If it had company, only the slow end."""
 
 from __future__ import annotations
 
@@ -100,19 +100,25 @@ def test_recording_keeps_the_time_for_its_labs(practice, tmp_path):
 
 
 @pytest.mark.thorough
-def test_jobs_that_overlap_teach_nothing(practice):
+def test_job_beside_another_only_shortens_the_longest_time(practice):
     carried = practice()
-    carried.send(carried.prepare(fixed_disk(carried.cluster, "first", 30)))
+    first = carried.prepare(fixed_disk(carried.cluster, "first", 30))
+    carried.send(first)
     assert carried.simulated.apply(MoveStorage(vm_named(carried.simulated.world.cluster, "WEB01").id, 1)).accepted
-    assert finish(carried) is None
+    job = finish(carried)
+    assert job.had_company
     carried.read(20, seconds=60)
     assert not carried.simulated.world.cluster.tasks
-    assert (carried.cluster.sans[0].timed_jobs, carried.cluster.sans[0].copy_speeds) == ((), ())
+    assert (carried.cluster.sans[0].timed_jobs, carried.cluster.sans[0].copy_speeds) == ((job,), ())
+    before = first.forecast.time_range
+    after = carried.prepare(fixed_disk(carried.cluster, "second", 30)).forecast.time_range
+    assert after.low_seconds <= before.low_seconds
+    assert job.seconds < after.high_seconds < 2 * job.seconds < before.high_seconds
 
 
 @pytest.mark.thorough
 @pytest.mark.parametrize("company", ["none", "another step", "a silent node"])
-def test_time_of_the_script_counts_if_nothing_else_can_have_run(practice, company):
+def test_time_of_the_script_had_company_if_anything_else_can_have_run(practice, company):
     carried = practice()
     planned = TimedJob(StorageRoute(StorageJob.ZEROS, "Volume1"), 30 * GIB)
     sent = SentStep(0, "a", "", "", StepGoal(RealStepKind.ADD_DISK, "HV01", "vm"), "", job_to_time=planned)
@@ -122,7 +128,7 @@ def test_time_of_the_script_counts_if_nothing_else_can_have_run(practice, compan
     stopwatch = StepStopwatch(sent)
     stopwatch.on_reading(carried.simulated.light_reading(), open_steps)
     job = stopwatch.timed_job(f" Timed: 90500 ms | zeros | {30 * GIB} bytes | to Volume1\r\n")
-    assert job == (replace(planned, seconds=90.5) if company == "none" else None)
+    assert job == replace(planned, seconds=90.5, had_company=company != "none")
 
 
 @pytest.mark.thorough
