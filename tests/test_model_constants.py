@@ -18,6 +18,7 @@ RULES = (
     "storage/offloading",
     "storage/pool_capacity",
     "storage/storage_access",
+    "vms/boots",
     "vms/dynamic_memory",
 )
 OF_THE_MODEL = re.compile(r"SECONDS?\b|SHARE|IOPS|OVERHEAD|GAIN|FACTOR\b|SLOWEST|OPERATIONS|OUTSTANDING", re.IGNORECASE)

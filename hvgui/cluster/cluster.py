@@ -19,6 +19,7 @@ from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse
 from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
 from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
 from hvgui.cluster.records.gaps import FactGaps
+from hvgui.cluster.records.guest_demand import DemandIndex
 from hvgui.cluster.records.network import LabSurroundings, Link, Network, NetworkRole, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.past_migrations import PastMigrations
@@ -146,6 +147,7 @@ class Cluster:
         "_waiting_for_memory",
         "access_changes",
         "connections",
+        "demands",
         "disk_changes",
         "load_changes",
         "memory_changes",
@@ -204,6 +206,8 @@ class Cluster:
             setattr(self, name, {} if isinstance(value, tuple) else value)
         self._on_storage = StorageIndex()
         self._copies = Copies()
+        self.demands = DemandIndex()
+        """Read it through `rules.vms.boots.demand_sums`, which brings it up to date."""
         self._macs: dict[str, int] = {}
         self._macs_are_shared = False
         """Copies share the addresses until one of them changes any, which few ever do."""
@@ -280,6 +284,7 @@ class Cluster:
         copy._tasks_on = {node: tasks.copy() for node, tasks in self._tasks_on.items()}
         copy._on_storage = self._on_storage.fork()
         copy._copies = self._copies.fork()
+        copy.demands = self.demands.fork()
         copy._forget_changes()
         return copy
 
@@ -372,6 +377,7 @@ class Cluster:
     def remove_vm(self, vm: VmId) -> None:
         """Remove a VM. Its ID isn't reused."""
         record = self.vms.pop(vm)
+        self.demands.changed[vm] = None
         self._vms_by_host_name = {}
         self.load_changes += 1
         self.doubt_changes += 1
@@ -474,6 +480,7 @@ class Cluster:
     def _put_vm(self, vm: VirtualMachine) -> None:  # noqa: PLR0912 - one for each index
         """Store a VM. Records never change, so `is not` tells cheaply which parts, and thus indexes, are affected."""
         before = self.vms.get(vm.id)
+        self.demands.changed[vm.id] = None
         if before is None:
             self.last_vm_id = max(self.last_vm_id, vm.id)
         if before is None or before.disks is not vm.disks or before.snapshots is not vm.snapshots:

@@ -101,8 +101,8 @@ def _pass_over_growth(world: World, latest: int) -> Any:
 def _rebuild(self: Any, node: int, processor: Any, limits: Any = None) -> None:
     limits = limits or now("cluster.releases.profiles:DEFAULT_PROFILE").limits
     logical = limits.used_logical_processors(processor.logical)
-    capacity = now("engine.physics.guest_load:processor_capacity")(processor, logical)
-    overhead = now("engine.physics.guest_load:processor_overhead")(processor)
+    capacity = now("cluster.releases.processors:processor_capacity")(processor, logical)
+    overhead = now("cluster.releases.processors:processor_overhead")(processor)
     for name, value in (("_logical", logical), ("_capacities", capacity), ("_translation", overhead)):
         setattr(self, name, column := getattr(self, name).copy())
         column[node] = value

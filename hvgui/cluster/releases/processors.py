@@ -3,6 +3,9 @@
 Cores, threads and features come from the manufacturers' data sheets for the named model. Each generation is represented
 by its typical two-socket server model. SLAT came with Barcelona (AMD's Nested Page Tables, 2007) and Nehalem (Intel's
 Extended Page Tables, 2009). All have hardware virtualization except the Opteron of 2005.
+
+Second level address translation costs about 2 % of the processors' time; without it the hypervisor keeps shadow page
+tables, which costs about 10 % (figures from Microsoft's material on Windows Server 2008 R2).
 """
 
 from __future__ import annotations
@@ -15,6 +18,10 @@ BASELINE = ("cmov", "cx8", "fxsr", "mmx", "sse", "sse2")
 """Features of every x64 processor: what processor compatibility leaves, with sse3."""
 COMPATIBLE = frozenset((*BASELINE, "sse3"))
 """What a guest sees with processor compatibility on; everything newer is hidden from it."""
+OVERHEAD_WITH_SLAT = 0.02
+"""The share of the processors' time that second level address translation takes. Microsoft's figure."""
+OVERHEAD_WITHOUT_SLAT = 0.10
+"""The share of the processors' time that shadow page tables take. Microsoft's figure."""
 
 
 class Processor(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -194,3 +201,14 @@ def common_features(processor: Processor, others: Iterable[Processor]) -> tuple[
 def seen_with_compatibility(features: tuple[str, ...]) -> tuple[str, ...]:
     """Return the processor features that a guest with processor compatibility sees."""
     return tuple(feature for feature in features if feature in COMPATIBLE)
+
+
+def processor_overhead(processor: Processor) -> float:
+    """Return the share of processor time that address translation takes."""
+    return OVERHEAD_WITH_SLAT if processor.slat else OVERHEAD_WITHOUT_SLAT
+
+
+def processor_capacity(processor: Processor, used: int | None = None) -> float:
+    """Return how many logical processors are left for guests. `used`: how many the platform uses, if not all."""
+    logical = processor.logical if used is None else used
+    return logical * (1.0 - processor_overhead(processor))

@@ -261,7 +261,7 @@ class FailureRules(msgspec.Struct, frozen=True):
     storage_pause_seconds: float = 60.0
     """How long a VM that has lost its disks stays paused before it fails. For 2008 R2, an estimate."""
     starts_at_once: int = 0
-    """Maximum simultaneous VM starts per node. 0: no limit, and starts don't slow each other down."""
+    """Maximum simultaneous VM starts per node. 0: no limit."""
     boot_processors: float = 1.0
     """Processors that a VM keeps busy while it boots. An estimate."""
     boot_iops: float = 200.0

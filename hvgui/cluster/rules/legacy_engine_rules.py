@@ -55,5 +55,10 @@ def jobs_have_short_routes(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 11)
 
 
+def boots_ignore_running_guests(cluster: Cluster) -> bool:
+    """Return whether boots only compete with each other, and not at all on 2008 R2, as they did up to hvgui 0.11."""
+    return _is_replay_up_to(cluster, 11)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

@@ -6,9 +6,6 @@ and discarded.
 When guests need more processor time than their node has, reserves come first: each guest gets its demand up to its
 reserve. What is left is shared by relative weight, as memory is (see `balloon.water_fill`); with equal weights that is
 in proportion to demand. Limits cap the demand.
-
-Second level address translation costs about 2 % of the processors' time; without it the hypervisor keeps shadow page
-tables, which costs about 10 % (figures from Microsoft's material on Windows Server 2008 R2).
 """
 
 from __future__ import annotations
@@ -22,15 +19,10 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
-from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.values.portable_math import cos_of_turns
 from hvgui.engine.physics.balloon import water_fill
 from hvgui.engine.physics.randomness import RandomStream, uniform_at, uniform_rows
 
-OVERHEAD_WITH_SLAT = 0.02
-"""The share of the processors' time that second level address translation takes. Microsoft's figure."""
-OVERHEAD_WITHOUT_SLAT = 0.10
-"""The share of the processors' time that shadow page tables take. Microsoft's figure."""
 _ROUNDING = 1e-9
 
 
@@ -189,17 +181,6 @@ class _NoiselessCurves:
         for period, rows, recorded in self._recorded:
             values[:, rows] = recorded[np.floor(seconds[:, 0] / period).astype(np.int64) % len(recorded)]
         return values
-
-
-def processor_overhead(processor: Processor) -> float:
-    """Return the share of processor time that address translation takes."""
-    return OVERHEAD_WITH_SLAT if processor.slat else OVERHEAD_WITHOUT_SLAT
-
-
-def processor_capacity(processor: Processor, used: int | None = None) -> float:
-    """Return how many logical processors are left for guests. `used`: how many the platform uses, if not all."""
-    logical = processor.logical if used is None else used
-    return logical * (1.0 - processor_overhead(processor))
 
 
 class Claims(msgspec.Struct, frozen=True, eq=False):

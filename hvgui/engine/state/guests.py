@@ -19,6 +19,7 @@ from numpy.typing import NDArray
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import HOUR_SECONDS, WEEK_HOURS, Load, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.processors import processor_capacity, processor_overhead
 from hvgui.cluster.rules.vms.guests import (
     MAX_EMULATED_IOPS,
     MAX_EMULATED_NETWORK_BYTES_PER_SECOND,
@@ -32,8 +33,6 @@ from hvgui.engine.physics.guest_load import (
     Curves,
     Use,
     have_room,
-    processor_capacity,
-    processor_overhead,
     share_one_second,
     share_processors,
 )

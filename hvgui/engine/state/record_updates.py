@@ -24,18 +24,19 @@ from hvgui.cluster.records.vms import (
     as_failed,
     computer_name_of,
 )
+from hvgui.cluster.releases.processors import processor_capacity
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.knowledge.gaps import mark_entered
-from hvgui.cluster.rules.legacy_engine_rules import any_checkpoint_prevents_automatic_one
+from hvgui.cluster.rules.legacy_engine_rules import any_checkpoint_prevents_automatic_one, boots_ignore_running_guests
 from hvgui.cluster.rules.live_migration import migration_timings
 from hvgui.cluster.rules.network.switches import free_macs, is_in_pool
 from hvgui.cluster.rules.quorum import is_witness_name
 from hvgui.cluster.rules.storage.storage_access import attached_again, guest_slowdown, handover_delay_seconds
 from hvgui.cluster.rules.versions import compatible_features
 from hvgui.cluster.rules.vms.automatic_checkpoints import takes_checkpoint_at_boot, with_automatic_checkpoint
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId
-from hvgui.engine.physics.guest_load import processor_capacity
+from hvgui.cluster.rules.vms.boots import boot_san, boot_seconds, lone_boot_seconds
+from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, TaskId, VmId
 from hvgui.engine.state import streams
 from hvgui.engine.state.earlier_loads import note_load_change
 from hvgui.engine.state.event_details import about_ended_task, about_paused_vm
@@ -370,26 +371,31 @@ def start_again(world: World, vm: VmId) -> None:
 
 
 def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
-    """Begin to start a VM. Returns how long it will take, in seconds.
-
-    A VM that boots alone takes the platform's `boot_seconds`. With other VMs, that time is multiplied by the factor by
-    which the booting VMs' demand exceeds their node's processors or their SAN's operations per second. The factor is
-    calculated when the boot begins, so the first VM of a boot storm is back soon, and the last one when the work of all
-    is done.
-    """
+    """Let a VM that was powered on take one of its node's slots for starts. Returns how many seconds it will boot."""
     cluster = world.cluster
-    alone_seconds = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks)
+    if cluster.profile.failures.starts_at_once:
+        san = boot_san(cluster, vm)
+        if san is None:
+            san = _NO_SAN
+        world.boots[task] = (vm.owner, san)
+        world.boots_on[vm.owner] = world.boots_on.get(vm.owner, 0) + 1
+        world.boots_from[san] = world.boots_from.get(san, 0) + 1
+    if boots_ignore_running_guests(cluster):
+        return lone_boot_seconds(cluster, vm.disks) * _legacy_boot_slowdown(world, task)
+    return boot_seconds(cluster, vm)
+
+
+def _legacy_boot_slowdown(world: World, task: TaskId) -> float:
+    """Return by how much the boots with a slot exceed their node's processors or their SAN's operations."""
+    if task not in world.boots:
+        return 1.0
+    cluster = world.cluster
     rules = cluster.profile.failures
-    if not rules.starts_at_once:
-        return alone_seconds
-    san = next((cluster.luns[lun].san for lun in _luns_of(world, vm)), _NO_SAN)
-    world.boots[task] = (vm.owner, san)
-    on_node = world.boots_on[vm.owner] = world.boots_on.get(vm.owner, 0) + 1
-    from_san = world.boots_from[san] = world.boots_from.get(san, 0) + 1
-    overload = on_node * rules.boot_processors / processor_capacity(cluster.nodes[vm.owner].processor)
+    node, san = world.boots[task]
+    overload = world.boots_on[node] * rules.boot_processors / processor_capacity(cluster.nodes[node].processor)
     if san != _NO_SAN:
-        overload = max(overload, from_san * rules.boot_iops / cluster.sans[san].iops)
-    return alone_seconds * max(1.0, overload)
+        overload = max(overload, world.boots_from[san] * rules.boot_iops / cluster.sans[san].iops)
+    return max(1.0, overload)
 
 
 def end_boot(world: World, task: TaskId) -> None:
@@ -409,12 +415,6 @@ def has_boot_slot(world: World, node: NodeId) -> bool:
 def shutdown_seconds(world: World, vm: VirtualMachine) -> float:
     """Return how long a guest takes to shut down."""
     return world.cluster.profile.timings.shutdown_seconds * guest_slowdown(world.cluster, vm.disks)
-
-
-def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
-    volumes = world.cluster.volumes
-    luns = (volumes[disk.volume].lun if disk.volume is not None else disk.lun for disk in vm.disks)
-    return [lun for lun in luns if lun is not None]
 
 
 def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] | None:

@@ -96,7 +96,7 @@ class PlainState(msgspec.Struct, metaclass=TakesOldFields, kw_only=True, eq=Fals
     sets_check_ns: int = field(default=-1, name="sets_looked_at_ns")
     """When these sets are checked next."""
     boots: dict[TaskId, tuple[NodeId, SanId]] = {}
-    """Booting VMs by task: their node and their SAN (-1: none)."""
+    """Booting VMs by task, on the releases that limit their number: their node and their SAN (-1: none)."""
     boots_on: dict[NodeId, int] = {}
     """The number of booting VMs on each node."""
     boots_from: dict[SanId, int] = {}

@@ -11,6 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.maintenance_plan import NightStep
+from hvgui.cluster.rules.vms.boots import next_boot_seconds
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.runbook import (  # noqa: F401  they register their guards
     file_guards,
@@ -317,12 +318,12 @@ def _completed_for_node(
 
 def _restart_seconds(request: Request, cluster: Cluster) -> float:
     """Return the time of a restart that no task of the lab measures."""
-    timings = cluster.profile.timings
+    if not isinstance(request, ResizeVm | ResetVm):
+        return 0.0
+    seconds = next_boot_seconds(cluster, cluster.vms[request.vm])
     if isinstance(request, ResizeVm):
-        return timings.shutdown_seconds + timings.boot_seconds
-    if isinstance(request, ResetVm):
-        return timings.boot_seconds
-    return 0.0
+        seconds += cluster.profile.timings.shutdown_seconds
+    return seconds
 
 
 def _commands(request: Request, cluster: Cluster, now_ns: int | None, *, is_placed: bool) -> str:

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.records.storage import VirtualDisk
-from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.storage.storage_access import disk_access, needed_disks
 from hvgui.cluster.values.ids import LunId, VolumeId
@@ -20,7 +20,9 @@ from hvgui.engine.state.world import Silent, Sink, World
 from hvgui.lab.failures.released_memory import ReleasedMemory
 
 MAX_SECONDS = 4 * 3600.0
-"""Simulated time after which a trial is abandoned."""
+"""Simulated time after which a trial is abandoned, unless guests are still booting."""
+_MAX_BOOTING_SECONDS = 7 * 86_400.0
+"""How long a trial waits for boots. Their length is assumed, and mustn't turn a VM into one that stays offline."""
 
 _PLACING_TASKS = (
     TaskKind.FAILOVER,
@@ -79,17 +81,32 @@ def run_to_rest(
     world: World,
     sink: Sink,
     should_stop: Callable[[], bool],
-    max_seconds: float = MAX_SECONDS,
+    max_seconds: float | None = None,
     min_seconds: float = 0.0,
 ) -> bool:
-    """Let time pass until the cluster is at rest, and return whether it is. `should_stop` may end that early."""
+    """Let time pass until the cluster is at rest, and return whether it is. `should_stop` may end that early.
+
+    Without `max_seconds`, the limit is `MAX_SECONDS`, and begins again whenever it finds guests booting.
+    """
     watch = SteadyStateWatch(world, sink, world.now_ns + nanoseconds(min_seconds))
 
     def is_over() -> bool:
         return should_stop() or watch.is_at_rest
 
-    run.advance_to(world, world.now_ns + nanoseconds(max_seconds), watch, is_over)
+    if max_seconds is None:
+        advance_past_boots(world, MAX_SECONDS, watch, is_over)
+    else:
+        run.advance_to(world, world.now_ns + nanoseconds(max_seconds), watch, is_over)
     return watch.is_at_rest
+
+
+def advance_past_boots(world: World, seconds: float, sink: Sink, should_stop: Callable[[], bool]) -> None:
+    """Let this time pass, and then again for as long as guests are booting at its end."""
+    last_ns = world.now_ns + nanoseconds(_MAX_BOOTING_SECONDS)
+    while run.advance_to(world, world.now_ns + nanoseconds(seconds), sink, should_stop):
+        is_booting = any(task.phase is Phase.STARTING for task in world.cluster.tasks.values())
+        if not is_booting or world.now_ns >= last_ns:
+            return
 
 
 def _awaits_event(world: World) -> bool:

@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, Silent, World
-from hvgui.lab.failures.steady_state import MAX_SECONDS, run_to_rest
+from hvgui.lab.failures.steady_state import run_to_rest
 from hvgui.lab.incidents.from_events import account_of_events
 from hvgui.requests.checks.pool_checks import volume_names
 from hvgui.requests.checks.storage_checks import vms_above
@@ -43,7 +43,7 @@ def try_failure(
     world: World,
     requests: Sequence[Request],
     should_stop: Callable[[], bool] = lambda: False,
-    max_seconds: float = MAX_SECONDS,
+    max_seconds: float | None = None,
     min_seconds: float = 0.0,
 ) -> FailureTrial:
     """Return what the requests do if they are made at once. The simulation isn't changed.

@@ -32,6 +32,7 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state import record_updates
 from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.failures.steady_state import advance_past_boots
 from hvgui.lab.forecasts.consequences import InterruptionWatch
 from hvgui.lab.forecasts.guest_throughput import delivered_network_rate, why_no_disk_figure, why_no_network_figure
 from hvgui.lab.messages.errors import LabError
@@ -48,7 +49,7 @@ CUT_OFF_SECONDS = 60
 WITHOUT_STORAGE_SECONDS = 90
 """How long the storage is gone."""
 MAX_SECONDS = 1_800
-"""Simulated time after which VMs that are still down are no longer waited for."""
+"""Simulated time after which VMs that are still down are no longer waited for, unless guests are booting."""
 _MIN_SECONDS = 30
 
 SECONDS = 30
@@ -99,9 +100,9 @@ def simulate_on_release(record: ClusterRecord, profile: Profile, question: Misha
     run.advance_to(world, end_seconds * NANOSECONDS, recorder)
     _apply_possible(world, end, recorder)
     earliest_end_ns = (end_seconds + _MIN_SECONDS) * NANOSECONDS
-    run.advance_to(
+    advance_past_boots(
         world,
-        MAX_SECONDS * NANOSECONDS,
+        MAX_SECONDS - end_seconds,
         recorder,
         lambda: world.now_ns >= earliest_end_ns and watch.all_run and not world.cluster.tasks,
     )

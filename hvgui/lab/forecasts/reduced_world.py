@@ -12,6 +12,7 @@ import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.rules.vms.boots import may_storage_delay_boots
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.engine.new_world import narrowed
 from hvgui.engine.saving import saved_world
@@ -22,6 +23,8 @@ from hvgui.lab.forecasts.cluster_wide import (
 )
 from hvgui.lab.forecasts.storage import Variant, with_storage
 from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 
@@ -45,7 +48,19 @@ def reduced_state(world: World, request: Asked, variant: Variant = Variant.AS_IT
 
 
 def _vms_that_matter(cluster: Cluster, request: Asked) -> frozenset[VmId]:
+    if _may_boot_from_busy_storage(cluster, request):
+        return frozenset(cluster.vms)
     return frozenset(vm for node in sorted(nodes_that_matter(cluster, request)) for vm in cluster.vms_on(node))
+
+
+def _may_boot_from_busy_storage(cluster: Cluster, request: Asked) -> bool:
+    """Return whether the guests of other nodes could delay a boot. A reduced world only has their bytes per second."""
+    requests = request if isinstance(request, tuple) else (request,)
+    boots = sum(not isinstance(part, LiveMigrate | QuickMigrate) for part in requests)
+    if not boots:
+        return False
+    boots += len(cluster.tasks) + sum(len(group_set.vms) for group_set in cluster.group_sets.sets)
+    return may_storage_delay_boots(cluster, boots)
 
 
 def nodes_that_matter(cluster: Cluster, request: Asked) -> set[NodeId]:

@@ -29,6 +29,7 @@ from hvgui.cluster.results.verdict import (
 )
 from hvgui.cluster.rules.network.connectivity import distance_of
 from hvgui.cluster.rules.storage.pool_health import present_outage
+from hvgui.cluster.rules.vms.boots import failover_boot_seconds
 from hvgui.cluster.values.calendar import DAY_NS, format_time_of_day
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import Silent, World
@@ -274,7 +275,7 @@ def _lead_ns(before: Cluster, now: Cluster) -> int:
     if is_paused:
         periods = {0.0, *(vm.resiliency_seconds for vm in now.vms.values())}
         seconds += max(isolation_seconds(now.profile, now.resiliency, period) for period in periods)
-        seconds += now.profile.timings.group_move_seconds + now.profile.timings.boot_seconds
+        seconds += now.profile.timings.group_move_seconds + failover_boot_seconds(now)
     return nanoseconds(seconds + now.profile.failures.regroup_seconds)
 
 

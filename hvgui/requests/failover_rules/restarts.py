@@ -9,6 +9,7 @@ if it also holds for much quicker and much slower ones.
 from __future__ import annotations
 
 import heapq
+from collections import defaultdict
 from collections.abc import Callable, Collection, Sequence
 from itertools import count
 from math import inf
@@ -25,6 +26,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState, as_fail
 from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.storage.storage_access import reaches_lun
 from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
+from hvgui.cluster.rules.vms.boots import boot_seconds, demand_sums
 from hvgui.cluster.rules.vms.dynamic_memory import (
     BALLOON_BYTES_PER_SECOND,
     HOT_ADD_BYTES_PER_SECOND,
@@ -136,6 +138,7 @@ class _FailoverOnCopy:
     """One failover, step by step. As in the engine, a VM on its way has a task that holds its memory."""
 
     def __init__(self, cluster: Cluster, failed: Collection[NodeId], save_pace: float = 1.0) -> None:
+        demand_sums(cluster)  # once for all the copies
         self._cluster = cluster.fork()
         self._failed = failed
         self._save_pace = save_pace
@@ -153,7 +156,10 @@ class _FailoverOnCopy:
         self._preempted: dict[VmId, VmId] = {}
         self._set_of = {vm: group_set for group_set in cluster.group_sets.sets for vm in group_set.vms}
         self._started_seconds: dict[VmId, tuple[float, float]] = {}
-        """When each VM that has a node begins to boot, and when it runs."""
+        """When each VM that has a node begins to boot, and when it runs. Until it boots, these are the earliest."""
+        self._booting_on: defaultdict[NodeId, set[VmId]] = defaultdict(set)
+        self._queued_on: defaultdict[NodeId, dict[VmId, None]] = defaultdict(dict)
+        """The VMs that wait because their node is starting as many as it may."""
         self._without_space: dict[VmId, None] = {}
         """The VMs that have found no room for their memory file."""
         self._held_back: dict[VmId, None] = {}
@@ -361,7 +367,7 @@ class _FailoverOnCopy:
         if group_set is not None:
             for earlier in self._cluster.group_sets.before_set(group_set):
                 # A set counts as started when its VMs begin to boot, or only when they run.
-                times = (self._started_seconds[other] for other in earlier.vms if other in self._started_seconds)
+                times = (self._start_times(other) for other in earlier.vms if other in self._started_seconds)
                 starts = [boots if earlier.startup is StartupSetting.DELAY else runs for boots, runs in times]
                 if any(other in self._held_back for other in earlier.vms):
                     starts.append(self._now_seconds + 1.0)
@@ -372,6 +378,13 @@ class _FailoverOnCopy:
             self._held_back[vm.id] = None
             self._schedule(max(1.0, due_seconds - self._now_seconds), self._add_to_waiting, vm.id)
         return vm.id in self._held_back
+
+    def _start_times(self, vm: VmId) -> tuple[float, float]:
+        """Return when a VM begins to boot, and when it runs. One that is queued can't begin before the next second."""
+        if vm not in self._queued_on[self._result.nodes.get(vm, self._cluster.vms[vm].owner)]:
+            return self._started_seconds[vm]
+        boots_seconds = self._now_seconds + 1.0
+        return boots_seconds, boots_seconds + self._cluster.profile.timings.boot_seconds
 
     # The steps of one VM
 
@@ -389,7 +402,6 @@ class _FailoverOnCopy:
             self._schedule(waits_seconds, self._reclaim, vm.id)
         seconds = waits_seconds + timings.group_move_seconds + vm.start_delay_seconds
         self._schedule(seconds, self._arrive, vm.id)
-        self._schedule(seconds + timings.boot_seconds, self._run, vm.id)
         self._started_seconds[vm.id] = self._now_seconds + seconds, self._now_seconds + seconds + timings.boot_seconds
 
     def _with_space_taken(self, vm: VirtualMachine) -> VirtualMachine:
@@ -430,15 +442,36 @@ class _FailoverOnCopy:
                 cluster.put(replace(other, assigned_bytes=other.assigned_bytes - given_bytes))
 
     def _arrive(self, vm: VirtualMachine) -> None:
+        """Start a VM on its target, or queue it there. Only a boot needs a slot, as in the engine's `restart`."""
+        cluster = self._cluster
         task = self._task_of(vm)
-        self._cluster.put(replace(task, phase=Phase.STARTING, reserved_bytes=0))
-        booting = replace(vm, state=VmState.STARTING, assigned_bytes=vm.memory_bytes, saved_bytes=0, starts_again=False)
-        self._change_owner(replace(booting, owner=task.target, left_file_bytes=None))
+        is_saved = vm.state is VmState.SAVED
+        max_starts = cluster.profile.failures.starts_at_once or inf
+        if not is_saved and len(self._booting_on[task.target]) >= max_starts:
+            self._queued_on[task.target][vm.id] = None
+            return
+        cluster.put(replace(task, phase=Phase.STARTING, reserved_bytes=0))
+        state = VmState.RESTORING if is_saved else VmState.STARTING
+        starting = replace(vm, state=state, assigned_bytes=vm.memory_bytes, saved_bytes=0, starts_again=False)
+        self._change_owner(replace(starting, owner=task.target, left_file_bytes=None))
+        if is_saved:
+            seconds = cluster.profile.timings.boot_seconds  # An estimate for reading its state.
+        else:
+            self._booting_on[task.target].add(vm.id)
+            seconds = boot_seconds(cluster, cluster.vms[vm.id])
+        self._started_seconds[vm.id] = self._now_seconds, self._now_seconds + seconds
+        self._schedule(seconds, self._run, vm.id)
 
     def _run(self, vm: VirtualMachine) -> None:
         self._end_task(replace(vm, state=VmState.RUNNING))
         if _is_adjusting(vm, has_booted=True):
             self._adjusting[vm.id] = None
+        self._booting_on[vm.owner].discard(vm.id)
+        queued = self._queued_on[vm.owner]
+        if queued:
+            first = min(queued, key=lambda other: self._cluster.vms[other].task or 0)
+            del queued[first]
+            self._arrive(self._cluster.vms[first])
 
     def _end_task(self, vm: VirtualMachine) -> None:
         task = self._task_of(vm)

@@ -8,10 +8,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from hvgui.cluster.records.vm_settings import Clients, CurveKind, LoadCurve
-from hvgui.cluster.releases.processors import Processor
+from hvgui.cluster.releases.processors import Processor, processor_capacity
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE
 from hvgui.engine.physics.clients import connections_lost
-from hvgui.engine.physics.guest_load import Curves, Use, processor_capacity, share_processors
+from hvgui.engine.physics.guest_load import Curves, Use, share_processors
 from hvgui.engine.physics.randomness import RandomStream, uniform, uniform_at, uniform_rows
 
 

@@ -1,4 +1,4 @@
-"""VMs that start together: from 2012 on they share processors and disks, at most 32 at once on a node."""
+"""VMs that start together share processors and disks. From 2012 on, a node starts at most 32 at once."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def boot_storm(year: str) -> Lab:
     return lab
 
 
-@pytest.mark.parametrize(("year", "most", "times_longer"), [("2008 R2", 40, 1.0), ("2012 R2", 32, 8.0)])
+@pytest.mark.parametrize(("year", "most", "times_longer"), [("2008 R2", 40, 8.0), ("2012 R2", 32, 8.0)])
 def test_boot_storm_takes_the_expected_time(year: str, most: int, times_longer: float) -> None:
     lab, starting = boot_storm(year), 0
     while lab.world.failed_vms or lab.world.procedures or lab.world.silent_nodes:
@@ -81,8 +81,8 @@ def test_manually_started_vms_also_wait_their_turn() -> None:
     assert lab.world.cluster.running_tasks_on(NODE1) == ()
 
 
-@pytest.mark.parametrize(("year", "longest"), [("2008 R2", 1.0), ("2022", 4.0)])
-def test_vms_that_restart_on_another_node_share_its_disks(year: str, longest: float) -> None:
+@pytest.mark.parametrize("year", ["2008 R2", "2022"])
+def test_vms_that_restart_on_another_node_share_its_disks(year: str) -> None:
     """They were moved offline. The SAN has enough IOPS for two VMs to boot at full speed."""
     record = lab_record(*(guest(row, gigabytes=1) for row in range(8)), profile=PROFILES[year])
     lab = Lab(replace(record, sans=tuple(replace(san, iops=400.0) for san in record.sans)))
@@ -91,7 +91,7 @@ def test_vms_that_restart_on_another_node_share_its_disks(year: str, longest: fl
     lab.until_quiet()
     slowest = max(task.result.duration_seconds for task in lab.sink.tasks if task.result is not None)
     timings = record.profile.timings
-    assert slowest == pytest.approx(timings.shutdown_seconds + 2.0 + longest * timings.boot_seconds, abs=1.0)
+    assert slowest == pytest.approx(timings.shutdown_seconds + 2.0 + 4 * timings.boot_seconds, abs=1.0)
 
 
 def test_vm_turned_off_while_booting_no_longer_counts() -> None:

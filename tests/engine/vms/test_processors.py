@@ -14,13 +14,13 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import Guest, LoadCurve, Scheduling
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.releases.processors import Processor
+from hvgui.cluster.releases.processors import Processor, processor_capacity
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.rules.vms.guests import EXTRA_SECONDS_AN_OPERATION, MAX_EMULATED_IOPS
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
 from hvgui.engine import metrics
-from hvgui.engine.physics.guest_load import Claims, processor_capacity, share_processors
+from hvgui.engine.physics.guest_load import Claims, share_processors
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.vms.lifecycle import ResetVm, ShutDownVm, StartVm, TurnOffVm
