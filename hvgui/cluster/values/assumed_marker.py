@@ -8,6 +8,7 @@ from __future__ import annotations
 
 MARK = " (assumed)"
 SHORT_MARK = "?"
+BOOT_NOTE = "The time that a guest takes to boot is assumed."
 
 
 def marked(text: str, is_assumed: bool = True) -> str:
@@ -19,6 +20,11 @@ def marked(text: str, is_assumed: bool = True) -> str:
         return text
     period = "." if text.endswith(".") else ""
     return text.removesuffix(period).removesuffix(MARK) + MARK + period
+
+
+def with_boot_mark(text: str, has_boot: bool = True) -> str:
+    """Return a downtime or its label, with the mark if it includes a boot, which nobody has timed."""
+    return f"{text} (boot assumed)" if has_boot else text
 
 
 def with_short_marks(text: str) -> str:

@@ -21,7 +21,7 @@ from hvgui.cluster.rules.knowledge.assumed_figures import (
 )
 from hvgui.cluster.rules.storage.pool_health import drive_name
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
-from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.assumed_marker import marked, with_boot_mark
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render
@@ -232,7 +232,8 @@ def trial_cells(outcome: WhatIfOutcome, cluster: Cluster) -> tuple[str, ...]:
     longest_downtime = duration = ""
     if outcome.is_anything_back:
         duration = outcome.duration_text
-        longest_downtime = outcome.longest_downtime_text
+        has_boot = outcome.case.kind is not WhatIfKind.DRAIN and outcome.back_count > 0
+        longest_downtime = with_boot_mark(outcome.longest_downtime_text, has_boot)
     if outcome.case.kind is WhatIfKind.DRAIN and outcome.back_count:
         duration = marked(duration, has_assumed_figures(outcome, cluster))
     overloaded = ", ".join(node_name(cluster, node) for node in outcome.overloaded)

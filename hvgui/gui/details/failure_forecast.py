@@ -23,6 +23,7 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome, rate_failure
 from hvgui.cluster.rules.knowledge.clients import counts_clients
 from hvgui.cluster.rules.knowledge.gaps import gap_remedy
+from hvgui.cluster.values.assumed_marker import BOOT_NOTE, with_boot_mark
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.model.cluster_view import ClusterView
@@ -68,7 +69,7 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
     elif verdict.reasons and (gap := verdict.reasons[0].gap):
         why.append(gap_remedy(cluster, gap))
     elif verdict.value.answer == "yes" and outcome.longest_down_seconds:
-        span = format_seconds(max(1, round(outcome.longest_down_seconds)))
+        span = with_boot_mark(format_seconds(max(1, round(outcome.longest_down_seconds))))
         text = "Its clustered VMs run again within {span}."
         if verdict.reason(ReasonCode.ALREADY_DOWN):
             text = "Its other clustered VMs run again within {span}."
@@ -146,6 +147,7 @@ def _describe_fate(
         tr("It has no network there.") if fate.is_cut_off else "",
         tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
         lost if fate.connections_lost else "",
+        "" if doubt else tr(BOOT_NOTE),
     )
     title = tr("If {node} fails, the VM restarts on {target} in {span}", node=node, target=target, span=span)
     if doubt:

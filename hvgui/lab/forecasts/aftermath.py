@@ -21,6 +21,7 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
@@ -176,11 +177,11 @@ def judge_trial(trial: FailureTrial, failure: Failure) -> FailureVerdict:
 
 
 def _restarts_text(restarts: RestartSummary, kind: str = "") -> str:
-    """Return `16 VMs will run again after 5 min 15 s`."""
+    """Return `16 VMs will run again after 5 min 15 s (boot assumed)`."""
     text = f"{_vm_count_text(restarts.count, kind)} will run again after {duration_text(restarts.seconds)}"
     if 0.0 < restarts.down_seconds < restarts.seconds - 1.0:
-        return f"{text} (down for up to {duration_text(restarts.down_seconds)})"
-    return text
+        return f"{text} (down for up to {duration_text(restarts.down_seconds)}, boot assumed)"
+    return with_boot_mark(text)
 
 
 def _sentence(

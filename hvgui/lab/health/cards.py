@@ -41,7 +41,7 @@ from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.storage.pool_health import Loss, outlook
 from hvgui.cluster.rules.storage.storage_access import offline_pool_luns
-from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.assumed_marker import marked, with_boot_mark
 from hvgui.cluster.values.names import count_of, list_names, plural
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.lab.health.findings.growth import growth_card
@@ -142,7 +142,7 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     elif overall.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
-            detail = f"They are down for {about(seconds)}"
+            detail = with_boot_mark(f"They are down for {about(seconds)}")
     elif overall.value is VerdictValue.NO and verdicts[node].offline:
         # The answer only names clustered VMs.
         detail += _unclustered_clause(evidence)

@@ -25,6 +25,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.blackout import harm_of_moves
+from hvgui.cluster.values.assumed_marker import BOOT_NOTE
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.lab.incidents.incident_log import is_noticed
@@ -167,6 +168,8 @@ class InterruptionFindings(FindingMaker):
             why = f"{cluster.vms[first].name} can't leave {node} because {stay.reason}."
             text = why if len(vms) == 1 else f"{text} For example, {why}"
         text += " " + self._duration_sentence(cause, vms, times, start_ns, end_ns)
+        if not self._watch.booted.isdisjoint(vms):
+            text += f" {BOOT_NOTE}"
         ways: list[Alternative] = []
         if cause in _BY_SETTINGS:
             ways += self._live_migrating(vms)

@@ -137,6 +137,7 @@ class NightWatch(Silent):
         """VMs that run on a node that lacks one of their networks, with the cause."""
         self.downtimes: dict[VmId, list[Downtime]] = {}
         self.down: set[VmId] = set()
+        self.booted: set[VmId] = set()
         self.stops: dict[VmId, Stop] = {}
         self.strayed: dict[VmId, Event] = {}
         """The last event that has taken a VM to another node, or kept it there, apart from drains."""
@@ -246,6 +247,8 @@ class NightWatch(Silent):
 
     def _note_vm(self, world: World, vm: VirtualMachine) -> None:
         was = self._running[vm.id]
+        if vm.state is VmState.STARTING:
+            self.booted.add(vm.id)
         if vm.state is not VmState.RUNNING:
             if vm.id not in self.down:
                 self.down.add(vm.id)

@@ -28,6 +28,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.knowledge.gaps import doubts, gap_clause
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.storage.storage_access import Access
+from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds
 from hvgui.lab.failures.trial import FailureTrial
@@ -85,7 +86,8 @@ def outage_figures(
     down = Figure("0 s", "down")
     if down_seconds:
         time_label = _until_back_label(harm) if lasting_count else "down"
-        down = Figure(duration_text(down_seconds), time_label, Rating.WARNING)
+        has_boot = any(entry.kind is HarmKind.STOP and not entry.is_lasting for entry in harm.vms)
+        down = Figure(duration_text(down_seconds), with_boot_mark(time_label, has_boot), Rating.WARNING)
     return (down, offline) if lasting_count else (down,)
 
 

@@ -12,6 +12,7 @@ from hvgui.cluster.results.brief import WHY, Brief, Detail, Figure, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion, ReleaseCourse
+from hvgui.cluster.values.assumed_marker import BOOT_NOTE
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.colors import ColorRole
@@ -120,7 +121,7 @@ class ReleaseComparison(AnswerPage):
         if self._bridge.cluster.resiliency != ResiliencySettings():
             others = tr("This cluster has custom compute resiliency settings.")
         self.answer.show_brief(release_answer(results, self._own_release, self.choice.chosen))
-        self.reason.setText(f"{others} {moment}".strip())
+        self.reason.setText(f"{others} {moment} {tr(BOOT_NOTE)}".strip())
 
     def _on_failure(self, why: str) -> None:
         self._hide_progress()

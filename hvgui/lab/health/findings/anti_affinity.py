@@ -10,6 +10,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.severity import Urgency
 from hvgui.cluster.rules.vms.domain_controllers import may_be_controller, name_stem
+from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.lab.health.evidence import HealthEvidence
 from hvgui.requests.checks.host_rules import affinity_conflict
 from hvgui.requests.core.guesses import obstacles
@@ -81,7 +82,7 @@ def _has_placement_rule(cluster: Cluster, vms: Sequence[VirtualMachine]) -> bool
 def _all_down_text(evidence: HealthEvidence, vms: Sequence[VirtualMachine]) -> str:
     down_times = (evidence.down_seconds(vm) for vm in vms)
     shortest_seconds = min((seconds for seconds in down_times if seconds), default=None)
-    how_long = f"for {about(shortest_seconds)}" if shortest_seconds else "at the same time"
+    how_long = with_boot_mark(f"for {about(shortest_seconds)}") if shortest_seconds else "at the same time"
     node_name = evidence.cluster.nodes[vms[0].owner].name
     subject = "both" if len(vms) == 2 else "all of them"
     return f"If {node_name} fails, {subject} are down {how_long}."

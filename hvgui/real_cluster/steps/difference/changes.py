@@ -19,6 +19,7 @@ from hvgui.cluster.rules.knowledge.last_known import has_reading_missed
 from hvgui.cluster.rules.network.switches import cuts_off_clients
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
 from hvgui.cluster.rules.vms.restart_time import format_restart, is_plain_restart
+from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.recording.step_records import REVERTING_KINDS, RealStepKind
 from hvgui.real_cluster.steps.difference.duration import StepDuration, add_durations
@@ -236,8 +237,16 @@ def _list_downtime(whole: RehearsedStep, steps: Sequence[RehearsedStep]) -> Iter
     length = capitalized(duration_text(max(1.0, seconds), time_range))
     if time_range is None and is_plain_restart(whole.before, seconds):
         length = f"About {format_restart(whole.before, seconds)}"
+    elif any(_boots_during(step, whole.vm) for step in steps):
+        length = with_boot_mark(length)
     afterward = f"{length}, and until its services are back"
     yield VmChange(ChangeSubject.DOWNTIME, "Downtime on the way", "Running", afterward, Rating.WARNING)
+
+
+def _boots_during(step: RehearsedStep, vm: VmId) -> bool:
+    if step.vm == vm and step.kind is RealStepKind.RESET:
+        return True
+    return step.before.vms[vm].state is VmState.OFF and step.after.vms[vm].is_running
 
 
 def _is_unavailable_during(step: RehearsedStep, vm: VmId) -> bool:

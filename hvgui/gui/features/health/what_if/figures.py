@@ -16,7 +16,7 @@ from hvgui.cluster.results.brief import Figure
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import VerdictValue
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome
-from hvgui.cluster.values.assumed_marker import marked
+from hvgui.cluster.values.assumed_marker import marked, with_boot_mark
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import has_assumed_figures
 from hvgui.gui.jobs.figures import whole_time
@@ -88,9 +88,10 @@ def _course(outcome: WhatIfOutcome) -> Iterator[Figure]:
     elif back_count:
         downtime = outcome.longest_downtime_text
         if outcome.offline:
-            yield Figure(downtime, counted(back_count, "until {count} VM is back", "until {count} VMs are back"))
+            label = counted(back_count, "until {count} VM is back", "until {count} VMs are back")
+            yield Figure(downtime, with_boot_mark(label))
         else:
-            yield Figure(downtime, tr("longest downtime"))
+            yield Figure(downtime, with_boot_mark(tr("longest downtime")))
             yield from _count(back_count, "VM restarts", "VMs restart")
     if outcome.repair_seconds is not None and outcome.is_survived:
         repair_time = f"≈ {format_seconds(rounded(outcome.repair_seconds))}"

@@ -14,6 +14,7 @@ from hvgui.cluster.results.harm_answer import clients_brief, few_names
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.results.time_range import REAL_BLACKOUT_SECONDS, TimeRange, blackout_text, is_long_blackout
 from hvgui.cluster.rules.blackout import is_noticed
+from hvgui.cluster.values.assumed_marker import with_boot_mark
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.migration.migrate.figures import middle_of, whole_seconds
@@ -101,11 +102,12 @@ def brief_before(
     # Passes that stay above the threshold are harmless as long as the blackout is short.
     if not forecast.converges and harm.vms and is_long_blackout(blackout_seconds):
         losses.append(tr(_OUTRUNS_THE_LINK))
+    label = with_boot_mark("blackout", kind is TaskKind.MOVE)
     return replace(
         answer,
         remarks=tuple(Remark(Rating.WARNING, loss) for loss in losses if loss != as_sentence(answer.sentence)),
         outcome=tr("{vm} moves to {node}.", vm=vm, node=node),
-        figures=(time, blackout_figure(blackout, is_noticed=bool(harm.vms))),
+        figures=(time, blackout_figure(blackout, label, is_noticed=bool(harm.vms))),
     )
 
 
@@ -229,7 +231,9 @@ def several_before(
     if steady is not None and not is_real:
         longest_seconds = max(steady.hold_blackout(task.vm, _blackout_seconds(task)) for task in tally.moved)
     blackout = forecast_blackout_text(longest_seconds, tally.seconds, time_range, is_real=is_real)
-    figures = (whole_time(tally.seconds, time_range), blackout_figure(blackout, _LONGEST, is_noticed=bool(harm.vms)))
+    has_boot = any(task.kind is TaskKind.MOVE and _blackout_seconds(task) for task in tally.moved)
+    label = with_boot_mark(_LONGEST, has_boot)
+    figures = (whole_time(tally.seconds, time_range), blackout_figure(blackout, label, is_noticed=bool(harm.vms)))
     brief = clients_brief(harm, is_real=is_real, knows_clients=knows_clients, names_vms=True)
     return with_remarks(replace(brief, outcome=outcome, figures=figures), failures)
 
