@@ -30,10 +30,12 @@ from hvgui.lab.file.branches import Line, PathMoment
 from hvgui.lab.file.connection import connect_read_only, is_write_failure
 from hvgui.lab.file.event_rows import SELECT_EVENTS, event_of
 from hvgui.lab.file.schema import (
+    OLDEST_STATE_GENERATION,
     VERSION,
     check_header,
     check_schema,
     decompress_state,
+    generation_of_state,
     has_valid_checksum,
     last_commands_by_generation,
     last_older_state,
@@ -111,6 +113,8 @@ class RestorePoint(msgspec.Struct, frozen=True):
     """After a lab was resumed from here: see `RestoredMoment.difference`."""
     last_commands: dict[int, int] = msgspec.field(default_factory=dict)
     """Unless `is_exact`: the last command of each earlier generation of the engine."""
+    state_generation: int = OLDEST_STATE_GENERATION
+    """If it `is_older`: the generation of the engine that made the saved state."""
 
     def generation_of(self, command: int) -> int | None:
         """Return the earlier generation that a command was given to. None: it was given to this one."""
@@ -281,6 +285,7 @@ def restore_point_on_path(connection: sqlite3.Connection, line: Line, *, until_n
         events=last_events(connection, line),
         checkpoint_command=command,
         is_older=number <= last_older,
+        state_generation=generation_of_state(connection, number),
     )
 
 

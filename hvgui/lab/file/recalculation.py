@@ -17,7 +17,6 @@ from msgspec.structs import replace
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.values.units import format_clock
 from hvgui.engine import run
-from hvgui.engine.generation import GENERATION
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.file.reading import MAX_SECONDS, LoggedRequest, RestorePoint, as_damage, restore_world
@@ -90,7 +89,7 @@ def _recalculate(world: World, point: RestorePoint, is_late: Callable[[], bool])
         world.cluster.replayed_generation = point.generation_of(point.checkpoint_command)
     elif point.is_older:
         # Guests have changed their memory before the first command too.
-        world.cluster.replayed_generation = GENERATION - 1
+        world.cluster.replayed_generation = point.state_generation
     for command in point.commands:
         if not run.advance_to(world, command.time_ns, collector, is_late):
             raise LabError(f"replaying up to command {command.number} takes longer than {MAX_SECONDS:.0f} s.")

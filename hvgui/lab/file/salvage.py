@@ -40,6 +40,7 @@ from hvgui.lab.file.reading import (
 from hvgui.lab.file.recalculation import world_at
 from hvgui.lab.file.schema import (
     LAST_COMMAND_KEYS,
+    LAST_STATE_KEYS,
     LAYOUTS,
     check_header,
     create_tables,
@@ -76,6 +77,7 @@ _SHARE_OF_READING = 0.6
 _FACT_KEYS = frozenset(
     {"id", "name", "seed", "branch", "created", "numpy", "engine", "older_until", "older_command", "arrangement"}
     | set(LAST_COMMAND_KEYS.values())
+    | set(LAST_STATE_KEYS.values())
 )
 Row = tuple[Any, ...]
 """A row of any table, with its cells in the order of `schema.py`. They are unchecked until `_CHECKS` has run."""

@@ -19,7 +19,10 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
 from hvgui.lab.batch.cluster_source import load_cluster
 from hvgui.lab.batch.verification import verify
+from hvgui.lab.file import schema
+from hvgui.lab.file.branches import PathMoment
 from hvgui.lab.file.lab_file import LabFile
+from hvgui.lab.file.reading import restore_point_at
 from hvgui.lab.messages.errors import DamagedLabError
 from hvgui.lab.messages.frames import Receipt
 from hvgui.lab.running.session import Session
@@ -62,6 +65,19 @@ def _looked_at(lab: DrivenLab, seconds: float) -> tuple[float, VmState]:
     """Return the displayed time and the VM's state."""
     lab.answer(lab.session.look_at(round(seconds * NANOSECONDS)))
     return lab.shown.time_ns / NANOSECONDS, next(vm.state for vm in lab.shown.record.vms if vm.id == WEB)
+
+
+@pytest.mark.parametrize(("engine", "generation"), [(9, 10), (10, 10), (11, 11)])
+def test_state_keeps_the_generation_that_saved_it(
+    tmp_path: Path, record: ClusterRecord, engine: int, generation: int
+) -> None:
+    """Before the first command, only the state tells whose rules a replay follows."""
+    path = _lived(tmp_path / "old.hvlab", record, engine=engine)
+    with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
+        for _ in ("as it was left", "after this engine has continued it"):
+            point = restore_point_at(connection, PathMoment(1, 0, 20 * NANOSECONDS))
+            assert (point.is_older, point.state_generation) == (True, generation)
+            schema.record_engine_version(connection)
 
 
 def test_lab_of_another_engine_shows_a_notice_and_every_moment(tmp_path: Path, record: ClusterRecord) -> None:
