@@ -102,7 +102,7 @@ def test_partition_names_the_side_that_keeps_running():
 @pytest.mark.parametrize("failure", [CrashNode(NODE3), PartitionNetwork(((NODE1, NODE2), (NODE3,)))], ids=repr)
 def test_answer_has_the_downtime_of_the_chart(failure):
     preview = _preview(_world(), failure)
-    assert preview.brief.figures_text == f"{down_text(_vms(preview.outages))} down"
+    assert preview.brief.figures_text == f"{down_text(_vms(preview.outages))} down (boot assumed)"
     assert preview.brief.rating is Rating.WARNING
 
 
@@ -245,8 +245,8 @@ def _world_with_paused_vm():
 @pytest.mark.parametrize(
     ("failure", "ending", "figure"),
     [
-        (CrashNode(NODE3), ".", " down"),
-        (CrashNode(NODE1), ", and would lose its node too.", " down"),
+        (CrashNode(NODE3), ".", " down (boot assumed)"),
+        (CrashNode(NODE1), ", and would lose its node too.", " down (boot assumed)"),
         (FailLun(LunId(0)), ", and would lose its storage too.", "1 more stays offline"),
     ],
     ids=repr,
@@ -261,4 +261,4 @@ def test_downtime_says_whose_it_is_when_another_vm_stays_offline():
     vms = (replace(small_vm(0), highly_available=False), small_vm(1))
     brief = _preview(new_world(small_record(vms=vms, nodes=3, profile=PROFILES["2022"])), CrashNode(NODE1)).brief
     assert brief.sentence == "VM00 would stay offline"
-    assert [figure.label for figure in brief.figures] == ["until VM01 is back", "stays offline"]
+    assert [figure.label for figure in brief.figures] == ["until VM01 is back (boot assumed)", "stays offline"]

@@ -102,17 +102,17 @@ def _crash(*reasons: Reason, fates: tuple[VmFate, ...] = (RESTARTED,)) -> WhatIf
 @pytest.mark.parametrize(
     ("outcome", "headline", "figures"),
     [
-        (_crash(), "If NODE1 fails, the affected VM restarts", "45 s longest downtime, 1 VM restarts"),
+        (_crash(), "If NODE1 fails, the affected VM restarts", "45 s longest downtime (boot assumed), 1 VM restarts"),
         (_crash(fates=()), "If NODE1 fails, no VM has to restart", ""),
         (
             _crash(Reason(ReasonCode.NO_HOST, (VmId(1),)), fates=(RESTARTED, VmFate(VmId(1), None))),
             "If NODE1 fails, VM01 stays offline",
-            "1 VM stays offline, 45 s until 1 VM is back",
+            "1 VM stays offline, 45 s until 1 VM is back (boot assumed)",
         ),
         (
             _crash(Reason(ReasonCode.ALREADY_DOWN, (VmId(1),))),
             "If NODE1 fails, VM01 stays offline",
-            "1 VM stays offline, 45 s until 1 VM is back",
+            "1 VM stays offline, 45 s until 1 VM is back (boot assumed)",
         ),
         (
             _crash(Reason(ReasonCode.NO_HOST, (VmId(1),)), fates=(UNCLUSTERED, VmFate(VmId(1), None))),
