@@ -5,9 +5,10 @@ from __future__ import annotations
 import numpy as np
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.network import Link
+from hvgui.cluster.records.network import GIGABIT, Link
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
 from hvgui.cluster.rules.network.switches import has_no_network
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
@@ -17,6 +18,11 @@ from hvgui.engine.state.world import World
 
 _MIN_SHARE = 0.5
 """A guest that fills a link shares it with all other traffic as one of two equal parties."""
+PROCESSOR_BYTES_PER_SECOND = 4 * GIGABIT
+"""The network traffic that one processor handles for a guest with drivers. An estimate.
+
+Savill gives 3 to 4 Gbit/s (Mastering Windows Server 2016 Hyper-V).
+"""
 
 
 def links_of_guest(cluster: Cluster, vm: VirtualMachine) -> list[Link]:
@@ -25,8 +31,14 @@ def links_of_guest(cluster: Cluster, vm: VirtualMachine) -> list[Link]:
     return [cluster.links[vm.owner, network] for network in sorted(networks) if (vm.owner, network) in cluster.links]
 
 
+def max_rate_of_processors(cluster: Cluster, vm: VirtualMachine) -> float:
+    """Return the bytes per second that a guest's processors can handle. Only from 2012 R2 on, vRSS uses them all."""
+    processors = vm.vcpus if capabilities(cluster.profile).functional_level else 1
+    return processors * PROCESSOR_BYTES_PER_SECOND
+
+
 def delivered_network_rate(world: World, vm: VirtualMachine) -> float:
-    """Return the bytes per second that a guest sends now: its demand, as far as its adapter and its links allow."""
+    """Return the bytes per second that a guest sends now: its demand, as far as its hardware allows."""
     cluster = world.cluster
     guests = world.guests
     wanted = guests.wanted_now(Use.NETWORK, cluster, world.random_key)
@@ -42,7 +54,8 @@ def delivered_network_rate(world: World, vm: VirtualMachine) -> float:
     keys = sorted(cluster.links)
     taken = float(offered[neighbors].sum()) + sum(sent.item(keys.index(link.key)) for link in links)
     capacity = sum(link.goodput_bytes_per_second for link in links)
-    return min(offered.item(vm.id), max(capacity - taken, _MIN_SHARE * capacity))
+    left = max(capacity - taken, _MIN_SHARE * capacity)
+    return min(offered.item(vm.id), max_rate_of_processors(cluster, vm), left)
 
 
 def why_no_network_figure(cluster: Cluster, vm: VirtualMachine, *, is_busy: bool) -> str:

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT, GOODPUT_SHARE
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.what_if import SideBySide, SideQuestion, SideSubject
 from hvgui.cluster.rules.network.switches import switch_table
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -19,6 +20,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.lab.forecasts.comparisons import side_by_side
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
+from tests.harness.engine.engine_world import guest, lab_record
 
 LINUX = VmId(3)
 
@@ -52,7 +54,7 @@ def _drivers_compared(record: ClusterRecord) -> SideBySide:
 
 
 @pytest.mark.thorough
-@pytest.mark.parametrize(("link_rate", "iops"), [(GIGABIT / 20, 500.0), (GIGABIT, 2_000.0), (10 * GIGABIT, 6_000.0)])
+@pytest.mark.parametrize(("link_rate", "iops"), [(GIGABIT / 20, 500.0), (GIGABIT, 2_000.0), (4 * GIGABIT, 6_000.0)])
 def test_full_load_gets_what_the_link_and_the_storage_deliver(link_rate: float, iops: float) -> None:
     record = sample("article-lab")
     links = tuple(replace(link, bytes_per_second=link_rate) if link.network == 0 else link for link in record.links)
@@ -64,6 +66,15 @@ def test_full_load_gets_what_the_link_and_the_storage_deliver(link_rate: float, 
     )
     assert answer.has.vm_iops == pytest.approx(iops, rel=0.05), "the other node keeps a little"
     assert answer.lacks.vm_iops <= min(iops, 1_500.0)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(("release", "vcpus", "gigabits"), [("2008 R2", 4, 4), ("2022", 1, 4), ("2022", 4, 16)])
+def test_drivers_deliver_no_more_than_the_processors_handle(release: str, vcpus: int, gigabits: int) -> None:
+    record = lab_record(replace(guest(), vcpus=vcpus), profile=PROFILES[release])
+    record = replace(record, links=tuple(replace(link, bytes_per_second=100 * GIGABIT) for link in record.links))
+    answer = side_by_side(new_world(record), SideQuestion(SideSubject.DRIVERS, NodeId(0), VmId(0)))
+    assert answer.has.vm_network_bytes_per_second == gigabits * GIGABIT
 
 
 @pytest.mark.thorough
