@@ -60,5 +60,18 @@ def boots_ignore_running_guests(cluster: Cluster) -> bool:
     return _is_replay_up_to(cluster, 11)
 
 
+def resizes_without_start_checks(cluster: Cluster) -> bool:
+    """Return whether a resize leaves out the processors and the space that its start needs, as up to hvgui 0.11."""
+    return _is_replay_up_to(cluster, 11)
+
+
+def hands_out_space_twice(cluster: Cluster) -> bool:
+    """Return whether moved files, VMs that are saved together and an applied checkpoint may exceed the free space.
+
+    They did so up to hvgui 0.11.
+    """
+    return _is_replay_up_to(cluster, 11)
+
+
 def _is_replay_up_to(cluster: Cluster, generation: int) -> bool:
     return cluster.replayed_generation is not None and cluster.replayed_generation <= generation

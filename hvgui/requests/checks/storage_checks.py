@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -13,6 +13,7 @@ from hvgui.cluster.records.storage import DiskKind, Lun, San, StoragePath, Virtu
 from hvgui.cluster.records.vms import ReadFault, VirtualMachine, reserves_memory_file
 from hvgui.cluster.rules.effects import Effect, stopping
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
 from hvgui.cluster.rules.storage.storage_access import (
     Access,
     disk_access,
@@ -25,7 +26,7 @@ from hvgui.cluster.rules.storage.storage_access import (
 from hvgui.cluster.rules.storage.thin_volumes import is_limited_by_pool
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room, memory_file_place, room_limit
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
-from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
 from hvgui.requests.checks.space_checks import read_again, reserve_warnings, shortage, unread_space_warnings
 from hvgui.requests.core.problems import Problem, vm_names, warning
@@ -130,6 +131,18 @@ def bytes_to_save(cluster: Cluster, vms: Iterable[VirtualMachine]) -> Counter[St
         if place is not None:
             sizes[place] += vm.assigned_bytes
     return sizes
+
+
+def joint_save_problems(cluster: Cluster, vms: Sequence[VirtualMachine]) -> tuple[Problem, ...]:
+    """Check that there is room to save VMs in the same moment."""
+    if hands_out_space_twice(cluster):
+        return ()
+    for place, needed_bytes in bytes_to_save(cluster, vms).items():
+        if lack := shortage(cluster, place, needed_bytes):
+            names = list_names([vm.name for vm in vms])
+            text = f"Saving {names} takes {lack.needed} on {lack.name}, which has {lack.free} free."
+            return (lack.refusal(text, "Free some space."),)
+    return ()
 
 
 def save_room_warnings(

@@ -17,7 +17,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.host_rules import device_problems
-from hvgui.requests.checks.storage_checks import save_room_problems
+from hvgui.requests.checks.storage_checks import joint_save_problems, save_room_problems
 from hvgui.requests.core.problems import blockers, held_by
 from hvgui.requests.failover_rules.reasons import WhyOffline
 from hvgui.requests.failover_rules.refusals import refusal_of
@@ -258,7 +258,9 @@ def _choose_victims(
     for candidate in candidates:
         if lacks_bytes <= 0:
             break
-        if candidate.id not in earlier_vms and _can_be_saved(cluster, candidate):
+        if candidate.id in earlier_vms or not _can_be_saved(cluster, candidate):
+            continue
+        if not victims or not joint_save_problems(cluster, (*victims, candidate)):
             victims.append(candidate)
             lacks_bytes -= candidate.assigned_bytes
     return victims if lacks_bytes <= 0 else []

@@ -9,7 +9,7 @@ if it also holds for much quicker and much slower ones.
 from __future__ import annotations
 
 import heapq
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Sequence
 from itertools import count
 from math import inf
@@ -25,7 +25,7 @@ from hvgui.cluster.records.vm_settings import CurveKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState, as_failed, growth_at_start
 from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.storage.storage_access import reaches_lun
-from hvgui.cluster.rules.storage.volume_space import memory_file_place, put_used_bytes
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, put_used_bytes
 from hvgui.cluster.rules.vms.boots import boot_seconds, demand_sums
 from hvgui.cluster.rules.vms.dynamic_memory import (
     BALLOON_BYTES_PER_SECOND,
@@ -38,6 +38,7 @@ from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.requests.checks.memory_files import with_file_for_boot
 from hvgui.requests.checks.migration_checks import own_luns
 from hvgui.requests.checks.read_faults import stays_down
+from hvgui.requests.checks.storage_checks import bytes_to_save
 from hvgui.requests.failover_rules.limits import has_no_failover_left
 from hvgui.requests.failover_rules.placement import (
     by_importance,
@@ -162,6 +163,8 @@ class _FailoverOnCopy:
         """The VMs that wait because their node is starting as many as it may."""
         self._without_space: dict[VmId, None] = {}
         """The VMs that have found no room for their memory file."""
+        self._saved_files: dict[VmId, Counter[StoragePlace]] = {}
+        """The space that the VMs which give way have taken for their state, until they run again."""
         self._held_back: dict[VmId, None] = {}
         """The VMs that wait for earlier group sets."""
         self._adjusting = dict.fromkeys(vm.id for vm in cluster.vms.values() if _is_adjusting(vm))
@@ -466,6 +469,8 @@ class _FailoverOnCopy:
         self._end_task(replace(vm, state=VmState.RUNNING))
         if _is_adjusting(vm, has_booted=True):
             self._adjusting[vm.id] = None
+        for file_place, size_bytes in self._saved_files.pop(vm.id, {}).items():
+            put_used_bytes(self._cluster, file_place, -size_bytes)
         self._booting_on[vm.owner].discard(vm.id)
         queued = self._queued_on[vm.owner]
         if queued:
@@ -483,6 +488,9 @@ class _FailoverOnCopy:
         for vm in vms:
             self._open_task(TaskKind.SAVE, vm, vm.owner, Phase.SAVING)
             self._result.stopped[vm.id] = self._preempted[vm.id]
+            self._saved_files[vm.id] = bytes_to_save(self._cluster, (vm,))
+            for file_place, size_bytes in self._saved_files[vm.id].items():
+                put_used_bytes(self._cluster, file_place, size_bytes)
             # They share the bandwidth evenly, so this much is written until this one is saved.
             written_bytes = sum(min(other.assigned_bytes, vm.assigned_bytes) for other in vms)
             self._schedule(self._save_pace * written_bytes / self._bytes_per_second(vm), self._end_save, vm.id)

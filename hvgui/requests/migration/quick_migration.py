@@ -28,6 +28,7 @@ from hvgui.requests.checks.migration_checks import (
     memory_problems,
     move_target_problems,
     mover_problems,
+    neighbours,
     not_running_problems,
     protected_network_problems,
     running_move_problems,
@@ -41,7 +42,7 @@ from hvgui.requests.checks.space_checks import (
     unread_memory_file_warnings,
 )
 from hvgui.requests.checks.start_checks import start_problems
-from hvgui.requests.checks.storage_checks import save_room_problems, slow_storage_problems
+from hvgui.requests.checks.storage_checks import joint_save_problems, save_room_problems, slow_storage_problems
 from hvgui.requests.checks.vm_feature_warnings import SHUTDOWN_FACTS, resume_warnings, shutdown_warnings
 from hvgui.requests.core.needs import ROOM_FOR_VMS, Needs
 from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, steps
@@ -75,6 +76,7 @@ class QuickMigrate(JoinedRequest, frozen=True, tag="quick-migrate"):
             *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *group_problems(cluster, vm, self.to),
             *save_room_problems(cluster, vm),
+            *_companion_save_problems(cluster, vm, is_saved_too=True),
             *resume_warnings(cluster, (vm,)),
             *protected_network_problems(cluster, vm, self.to),
             *single_move_problems(cluster, vm, self.to),
@@ -125,6 +127,7 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
             *_state_problems(cluster, vm),
             *move_target_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *(memory_problems(cluster, booted, self.to) if runs else ()),
+            *_companion_save_problems(cluster, vm, is_saved_too=False),
             *storage_problems(cluster, vm, self.to),
             *(self._restart_problems(cluster, vm) if runs else ()),
             *group_problems(cluster, booted, self.to),
@@ -176,6 +179,14 @@ class MoveVm(JoinedRequest, frozen=True, tag="move"):
             move = _offline_move_commands(cluster, self.vm, node, _SHUT_DOWN)
         starts = self.then_start or (vm is not None and vm.state.holds_memory)
         return steps(move, on_role(cluster, self.vm, "Start-ClusterGroup") if starts else "")
+
+
+def _companion_save_problems(cluster: Cluster, vm: VirtualMachine, *, is_saved_too: bool) -> tuple[Problem, ...]:
+    """Check that there is room to save the running VMs that share a LUN with this one."""
+    saved = [other for other in neighbours(cluster, vm) if other.is_running]
+    if not saved:
+        return ()
+    return joint_save_problems(cluster, (vm, *saved) if is_saved_too else saved)
 
 
 def _state_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:

@@ -11,17 +11,20 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
 from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.effects import Effect, RequestAction, moving
+from hvgui.cluster.rules.knowledge.assumed_figures import rests_on_stand_in
+from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
 from hvgui.cluster.rules.live_migration import storage_migration_limit
 from hvgui.cluster.rules.storage.file_users import disk_files, vms_by_attached_path
 from hvgui.cluster.rules.storage.new_files import new_folder
 from hvgui.cluster.rules.storage.storage_access import disk_access, others_with
-from hvgui.cluster.rules.storage.volume_space import StoragePlace, memory_file_place, writing_in
+from hvgui.cluster.rules.storage.volume_space import StoragePlace, has_less_room, memory_file_place, writing_in
 from hvgui.cluster.rules.vms.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, no_disks_text, vm_state_words
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
@@ -393,6 +396,27 @@ def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Reloc
         moved = replace(disk, path=path, parent=parent, volume=wish.volume, lun=wish.lun, local_node=local)
         moved_files.append((key, moved))
     return Relocation(tuple(moved_files), sum(snapshot.memory_bytes for snapshot in vm.snapshots))
+
+
+def lost_room_problems(cluster: Cluster, vm: VirtualMachine, going: Relocation) -> tuple[Problem, ...]:
+    """Check at the end of a storage migration that there is still room for what it hasn't reserved.
+
+    That is the memory file, what the disks have grown by meanwhile, and on a dedicated LUN all files.
+    """
+    if hands_out_space_twice(cluster) or rests_on_stand_in(cluster, vm, Input.VM_MEMORY, Input.DISK_SIZES):
+        return ()
+    target = StoragePlace.of(cluster, going.files[0][1])
+    files = {disk.key: disk for disk in (*vm.disks, *vm.checkpoint_disks)}.values()
+    # The originals are deleted in the same moment, so those that are already there need no more room.
+    needed_bytes = sum(disk.file_bytes for disk in files if not target.holds(cluster, disk))
+    if target != memory_file_place(cluster, vm):
+        needed_bytes += going.memory_bytes + memory_file_bytes(cluster.profile, vm)
+    if target.is_booked:
+        needed_bytes -= going.size_bytes
+    if not has_less_room(cluster, target, needed_bytes):
+        return ()
+    text = f"The files of {vm.name} no longer fit on {target.name_in_sentence(cluster)}."
+    return (Problem("no-room", text, "Free space there, or select another location."),)
 
 
 def local_files_after(vm: VirtualMachine, going: Relocation) -> tuple[LocalFile, ...]:

@@ -20,6 +20,7 @@ from hvgui.cluster.rules.effects import (
 )
 from hvgui.cluster.rules.knowledge.corrected_records import with_vm_size
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.legacy_engine_rules import resizes_without_start_checks
 from hvgui.cluster.rules.versions import LARGE_VM_VERSION, has_version
 from hvgui.cluster.rules.vms.automatic_checkpoints import may_have_automatic_checkpoint
 from hvgui.cluster.rules.vms.vm_wording import vm_state_words
@@ -36,8 +37,9 @@ from hvgui.requests.checks.memory_checks import (
     setting_problems,
     state_problems,
 )
+from hvgui.requests.checks.memory_files import start_room_problems
 from hvgui.requests.checks.memory_warnings import WEIGHT_STEP, memory_warnings, needs_wmi
-from hvgui.requests.checks.start_checks import reserve_problems, small_node_problems
+from hvgui.requests.checks.start_checks import guests_on, ratio_problems, reserve_problems, small_node_problems
 from hvgui.requests.checks.vm_feature_warnings import SHUTDOWN_FACTS, shutdown_warnings
 from hvgui.requests.core.azure_arc import ArcLimit
 from hvgui.requests.core.entered_values import (
@@ -328,7 +330,7 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
         problems = tuple(
             problem for change in self.offline_requests(vm) for problem in change.problems_of(cluster, off)
         )
-        refusals = blockers(problems)
+        refusals = blockers(problems) or self._start_refusals(cluster, vm)
         more_bytes = with_vm_size(vm, self.rounded_bytes(vm)).assigned_bytes - vm.assigned_bytes
         if refusals:
             yield from refusals
@@ -341,6 +343,18 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
             yield from shutdown_warnings(cluster, (vm,))
             yield from stop_merge_warnings(cluster, (vm,))
             yield from problems
+
+    def _start_refusals(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Check the processors and the space with which the VM starts again. What it has now counts as free."""
+        if resizes_without_start_checks(cluster):
+            return ()
+        sized = with_vm_size(vm, self.rounded_bytes(vm), self.vcpus)
+        problems = start_room_problems(cluster, replace(sized, assigned_bytes=vm.assigned_bytes))
+        if sized.vcpus > vm.vcpus:
+            others = [other for other in guests_on(cluster, vm.owner) if other.id != vm.id]
+            problems += tuple(ratio_problems(cluster, cluster.nodes[vm.owner], (sized, *others)))
+            problems += reserve_problems(cluster, vm, sized.vcpus, vm.scheduling)
+        return blockers(problems)
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]

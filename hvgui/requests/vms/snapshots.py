@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import RecordFact, Topic
 from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.snapshots import (
     CheckpointPurpose,
@@ -26,7 +26,7 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import CheckpointType, IntegrationService
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.effects import (
     Effect,
@@ -35,6 +35,7 @@ from hvgui.cluster.rules.effects import (
     writing_disks,
 )
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.legacy_engine_rules import hands_out_space_twice
 from hvgui.cluster.rules.storage.file_users import disk_files
 from hvgui.cluster.rules.storage.storage_access import disk_access
 from hvgui.cluster.rules.storage.volume_space import StoragePlace, known_room, place_size, places_of
@@ -345,6 +346,29 @@ def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator
         yield from reserve_warnings(cluster, place, max(MIB, memory_bytes))
 
 
+def restore_room_problems(
+    cluster: Cluster, vm: VirtualMachine, snapshot: Snapshot, new_checkpoint_bytes: int | None
+) -> Iterator[Problem]:
+    """Check that the saved state fits which a VM gets from a snapshot.
+
+    `new_checkpoint_bytes` is the memory of a checkpoint that is taken first. None: none is taken.
+    """
+    if not snapshot.memory_bytes or not snapshot.disks or hands_out_space_twice(cluster):
+        return
+    if source_of(cluster, Input.VM_MEMORY, vm).is_stand_in or source_of(cluster, RecordFact.FILE_SIZES, vm).is_guess:
+        return
+    place = StoragePlace.of(cluster, snapshot.disks[0])
+    needed_bytes = snapshot.memory_bytes
+    if place.holds_any(cluster, vm.disks[:1]):
+        needed_bytes += (new_checkpoint_bytes or 0) - memory_file_bytes(cluster.profile, vm)
+    if new_checkpoint_bytes is None:
+        discarded = (disk for disk in vm.disks if disk not in added_since(vm))
+        needed_bytes -= sum(disk.file_bytes for disk in discarded if place.holds(cluster, disk))
+    if needed_bytes > 0 and (lack := shortage(cluster, place, needed_bytes)):
+        text = f"{lack.name} has {lack.free} of free space, and the saved memory of {vm.name} needs {lack.needed} more."
+        yield lack.refusal(text, "Free some space.")
+
+
 def _new_checkpoint_bytes(cluster: Cluster, vm: VirtualMachine) -> Counter[StoragePlace]:
     """Return what a checkpoint writes at once: its memory, beside the VM's first disk."""
     return Counter({StoragePlace.of(cluster, disk): memory_to_keep(vm, cluster) for disk in vm.disks[:1]})
@@ -406,6 +430,9 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         else:
             yield from _access_problems(cluster, vm, vm.disks)
         yield from _snapshot_access_problems(cluster, vm, snapshot)
+        yield from restore_room_problems(
+            cluster, vm, snapshot, memory_to_keep(vm, cluster) if self.takes_first else None
+        )
         yield from backup_base_warnings(vm, keeps_state=self.takes_first)
         if self.takes_first:
             yield from save_before_apply_warnings(cluster, vm, _new_checkpoint_bytes(cluster, vm))

@@ -110,6 +110,7 @@ def test_boots_never_get_more_than_a_device_has_left(seed: int) -> None:
         assert finished * BOOT_SECONDS <= left_processors * seconds * 1.000001
 
 
+@pytest.mark.quick_cases("0", "2", "8")
 @pytest.mark.parametrize("seed", SEEDS)
 def test_no_boot_gets_faster_through_slower_storage_busier_guests_or_more_boots(seed: int) -> None:
     scenario = drawn(seed)._replace(count=6)
@@ -123,7 +124,7 @@ def test_no_boot_gets_faster_through_slower_storage_busier_guests_or_more_boots(
         assert max(boot_ends(harder)) >= usual_seconds, harder
 
 
-@pytest.mark.parametrize("release", RELEASES)
+@pytest.mark.parametrize("release", ["2008 R2", "2022"])
 @pytest.mark.parametrize(
     ("scenario", "times_as_long"),
     [

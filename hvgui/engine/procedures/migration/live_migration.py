@@ -76,7 +76,7 @@ from hvgui.requests.checks.migration_checks import alone_problems, concurrency_p
 from hvgui.requests.checks.migration_networks import added_networks, migration_network, network_order
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.requests.migration.storage_migration import Relocation
+from hvgui.requests.migration.storage_migration import Relocation, lost_room_problems
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -527,8 +527,9 @@ def _resume_on_target(world: World, procedure: LiveMigration) -> None:
     vm = world.cluster.vms[procedure.vm]
     concerns = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
     if procedure.files is not None:
-        concerns = ()
-        vm = growth.relocated(world, vm, procedure.files)
+        concerns = lost_room_problems(world.cluster, vm, procedure.files)
+        if not concerns:
+            vm = growth.relocated(world, vm, procedure.files)
     if concerns and (problems := blockers(concerns)):
         source_up = world.cluster.nodes[procedure.source].is_up
         if not source_up:

@@ -72,6 +72,7 @@ from hvgui.requests.vms.snapshots import (
     TakeSnapshot,
     added_since,
     default_name,
+    restore_room_problems,
     room_problems,
 )
 
@@ -171,6 +172,9 @@ def _finish_snapshot(world: World, procedure: TakeSnapshotProcedure) -> None:
     vm = world.cluster.vms[procedure.vm]
     # Regardless of the VM's current state: one that is paused for lack of space would seem to need none.
     no_room = blockers(tuple(room_problems(world.cluster, vm, procedure.memory_bytes)))
+    if procedure.then_apply and not no_room:
+        applied = by_id(vm.snapshots)[procedure.then_apply]
+        no_room = tuple(restore_room_problems(world.cluster, vm, applied, procedure.memory_bytes))
     if no_room:
         _abort_snapshot(world, procedure, TaskState.FAILED, f"failed: {no_room[0].message}")
         return
