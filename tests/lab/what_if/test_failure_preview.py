@@ -245,7 +245,7 @@ def _world_with_paused_vm():
 @pytest.mark.parametrize(
     ("failure", "ending", "figure"),
     [
-        (CrashNode(NODE3), ".", " down (boot assumed)"),
+        (CrashNode(NODE3), ".", " down"),
         (CrashNode(NODE1), ", and would lose its node too.", " down (boot assumed)"),
         (FailLun(LunId(0)), ", and would lose its storage too.", "1 more stays offline"),
     ],

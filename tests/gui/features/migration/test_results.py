@@ -80,7 +80,7 @@ def test_rough_blackout_is_no_longer_than_the_whole_move(seconds: float, time: s
     span = Span(seconds, seconds, seconds)
     forecast = forecast_of(live_task(), connections_lost=4, blackout_seconds=span, duration_seconds=span)
     brief = brief_before(forecast, TaskKind.MOVE, "VM", "N", is_real=True, is_counted=False)
-    assert brief.figures_text == f"{time} in all, ≈ {time} blackout"
+    assert brief.figures_text == f"{time} in all, ≈ {time} blackout (boot assumed)"
     assert (brief.sentence, brief.remarks) == ("Clients will lose their connections", ())
 
 
