@@ -17,6 +17,7 @@ from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.network.switches import NetworkOutages
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.rules.storage.pool_capacity import has_room_for_repair
+from hvgui.cluster.rules.vms.boots import demand_sums
 from hvgui.cluster.values.ids import LunId, NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
@@ -32,6 +33,7 @@ from hvgui.requests.nodes.random_failures import StopChaos
 
 def undisturbed_copy(world: World) -> World:
     """Return a copy without balancing and random failures, so that it only shows the reaction to one event."""
+    demand_sums(world.cluster)  # once for all the copies
     copy = world.fork()
     copy.cluster.put(world.cluster.load_watch.only_limits)
     copy.cluster.put(Tips())
