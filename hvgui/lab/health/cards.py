@@ -142,7 +142,8 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
     elif overall.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
-            detail = with_boot_mark(f"They are down for {about(seconds)}")
+            length = about(seconds).replace("about ", "≈ ")  # A card has room for some 30 characters.
+            detail = with_boot_mark(f"Down {length}")
     elif overall.value is VerdictValue.NO and verdicts[node].offline:
         # The answer only names clustered VMs.
         detail += _unclustered_clause(evidence)
