@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _TIMED_SHARE = 0.25
+"""What a timed job took at most of its destination. Our own choice."""
 
 
 class LegacyWriting(NamedTuple):

@@ -31,6 +31,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.processors import processor_capacity
 from hvgui.cluster.results.metrics import disks_in_use
 from hvgui.cluster.rules.knowledge.facts import source_of
+from hvgui.cluster.rules.measurements.copy_speeds import san_of
 from hvgui.cluster.rules.storage.storage_access import guest_slowdown
 from hvgui.cluster.rules.vms.guests import MAX_EMULATED_IOPS, emulation_processors
 from hvgui.cluster.values.ids import NodeId, SanId
@@ -86,9 +87,9 @@ def may_storage_delay_boots(cluster: Cluster, more_boots: int) -> bool:
 def boot_san(cluster: Cluster, vm: VirtualMachine) -> SanId | None:
     """Return the SAN that a VM boots from. None: all its disks are on its node."""
     for disk in vm.disks:
-        san = _san_of(cluster, disk)
+        san = san_of(cluster, disk)
         if san is not None:
-            return san
+            return san.id
     return None
 
 
@@ -157,10 +158,10 @@ def _demand_of(cluster: Cluster, vm: VirtualMachine) -> Demand:
         iops = min(iops, MAX_EMULATED_IOPS)
     disks = disks_in_use(vm.disks) if iops else []
     for disk in disks:
-        san = _san_of(cluster, disk)
+        san = san_of(cluster, disk)
         if san is not None:
-            demand.append(((OPERATIONS, san), iops / len(disks)))
-            demand.append(((TRAFFIC, san), iops / len(disks) * vm.load.disk_bytes_per_io))
+            demand.append(((OPERATIONS, san.id), iops / len(disks)))
+            demand.append(((TRAFFIC, san.id), iops / len(disks) * vm.load.disk_bytes_per_io))
     return demand
 
 
@@ -169,8 +170,3 @@ def _average(curve: LoadCurve) -> float:
     if curve.kind is CurveKind.RAMP:
         return max(0.0, curve.level + curve.swing)
     return curve.usual
-
-
-def _san_of(cluster: Cluster, disk: VirtualDisk) -> SanId | None:
-    lun = cluster.volumes[disk.volume].lun if disk.volume in cluster.volumes else disk.lun
-    return cluster.luns[lun].san if lun in cluster.luns else None
