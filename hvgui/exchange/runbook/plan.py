@@ -210,7 +210,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
     takes_node_out: bool = False
     """Whether the step takes a node out of service. Only then does a difference from the lab fail the preflight."""
     warnings: tuple[str, ...] = ()
-    """The remarks that the preflight repeats, because the step may not be allowed on this cluster."""
+    """The remarks that the preflight repeats, such as that the step may not be allowed on this cluster."""
     drains: tuple[str, ...] = ()
     """The nodes that the step's VMs have to leave. The preflight looks for VMs that can't."""
     left_behind: tuple[str, ...] = ()

@@ -54,6 +54,7 @@ from hvgui.requests.add_readings import AddReadings
 from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip
 from hvgui.requests.bases import NodeRequest
 from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.import_checks import second_copy_advice
 from hvgui.requests.core.guesses import assumptions_of, with_assumptions
 from hvgui.requests.core.powershell import (
     cim_session,
@@ -141,6 +142,7 @@ from hvgui.requests.storage.sans import (
     SetSanLatency,
 )
 from hvgui.requests.vms.correct_size_and_writes import ConfirmTable, CorrectMemoryWrites, CorrectVmSize
+from hvgui.requests.vms.import_and_clone import ImportVm
 from hvgui.requests.vms.lifecycle import (
     DeleteSavedState,
     PauseVm,
@@ -276,6 +278,8 @@ def step_of(
         step = in_other_window(step, commands)
     if isinstance(request, NodeRequest):
         step = _completed_for_node(step, request, cluster, stopped, is_placed=is_placed)
+    if isinstance(request, ImportVm) and (advice := second_copy_advice(cluster, request.incoming(cluster))):
+        step = replace(step, warnings=(*step.warnings, advice))
     if isinstance(request, SetMigrationSettings):
         step = replace(step, warnings=tuple(map(str, request.azure_local_warnings(cluster))))
     if isinstance(request, UpdateFunctionalLevel) and cluster.pool.exists:

@@ -81,6 +81,11 @@ class IncomingVm:
         return self.is_copy and not self.is_twin
 
     @property
+    def copies_from_own_export(self) -> bool:
+        """Return whether Import-VM copies from an export of the user, which may be the last copy of the VM."""
+        return self.original is None and self.copies_files
+
+    @property
     def stays_disconnected(self) -> bool:
         """Return whether the new VM is kept off the network, where it would conflict with the original."""
         return self.is_twin and self.connect_anyway is False

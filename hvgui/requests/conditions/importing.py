@@ -191,7 +191,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "I12",
         "No earlier import has left a planned VM or files behind",
         Handling.PREVENTS,
-        "Remove what the script names.",
+        "Copy back what the export lacks, and use another name.",
         codes=("planned-vm",),
     ),
 )

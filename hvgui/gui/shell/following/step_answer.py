@@ -17,7 +17,7 @@ from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.cluster.values.assumed_marker import marked
 from hvgui.gui.features.migration.migrate.sentences import brief_before, several_before, with_remarks
 from hvgui.gui.jobs.figures import whole_time
-from hvgui.gui.model.labels.remarks import not_checked_detail
+from hvgui.gui.model.labels.remarks import not_checked_detail, second_copy_remarks
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.uncertainty_note import without_wide_range
 from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown, saves_vm_first
@@ -40,7 +40,7 @@ def describe_proposal(proposal: StepProposal, cluster: Cluster, job_verdict: Rem
     predicted = _describe_changes(proposal, cluster) if proposal.differences else _describe_work(proposal, cluster)
     brief = Brief(predicted.sentence, before_a_step(predicted.rating), outcome=predicted.outcome)
     brief = replace(brief, figures=predicted.figures)
-    brief = extended(brief, _list_remarks(proposal, predicted), _list_details(proposal, cluster))
+    brief = extended(brief, _list_remarks(proposal, predicted, cluster), _list_details(proposal, cluster))
     brief = _add_verdict_afterward(brief, proposal)
     if job_verdict is not None and before_a_step(job_verdict.rating).rank > brief.rating.rank:
         return extended(brief, [Remark(before_a_step(job_verdict.rating), job_verdict.text)])
@@ -61,8 +61,9 @@ def _add_verdict_afterward(brief: Brief, proposal: StepProposal) -> Brief:
     return replace(rated, remarks=tuple(remark for remark in rated.remarks if remark.text not in repeated))
 
 
-def _list_remarks(proposal: StepProposal, predicted: Brief) -> Iterator[Remark]:
+def _list_remarks(proposal: StepProposal, predicted: Brief, cluster: Cluster) -> Iterator[Remark]:
     yield from proposal.earlier_failures
+    yield from second_copy_remarks((proposal.request,), cluster)
     if proposal.left_out:
         yield Remark(Rating.WARNING, proposal.left_out)
     yield from (Remark(before_a_step(remark.rating), remark.text) for remark in predicted.remarks)

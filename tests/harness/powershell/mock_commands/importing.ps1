@@ -1,5 +1,6 @@
 # Mocks that export and import VMs. See ../mock_cluster.ps1.
 # $Real.planned has the planned VMs of Compare-VM. The quirk `incompatible` is a finding that nothing mends.
+# With `failsAfterFirstCopy`, Import-VM fails after one file, and deletes that from the export.
 
 function Get-Incompatibility($Planned) {
     $node = Get-Server $Planned.ComputerName
@@ -67,6 +68,11 @@ $Commands += @{
             foreach ($drive in $made.drives) {
                 $copy = "$($b.VhdDestinationPath)\$($drive.file -replace '.*\\')"
                 Add-File $copy $node.Name
+                if ($Real.quirks.failsAfterFirstCopy) {
+                    $export = $b.Path -replace '\\Virtual Machines\\.*'
+                    $Real.files.shared.Remove("$export\Virtual Hard Disks\$($drive.file -replace '.*\\')")
+                    throw 'The next file is in use.'
+                }
                 $Real.sizes[$copy], $drive.file = $Real.sizes[$drive.file], $copy
             }
         }
