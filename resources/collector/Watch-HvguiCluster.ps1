@@ -79,7 +79,7 @@ $Parts = @{
         @{ Name = 'DiskJobs'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_StorageJob'
             Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime'; Filter = 'JobType = 1' },
         @{ Name = 'CopyJobs'; Namespace = 'root/virtualization/v2'; Class = 'Msvm_ConcreteJob'
-            Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime'; Filter = 'JobType = 61 OR JobType = 62' }
+            Columns = 'InstanceID, JobType, JobState, PercentComplete, StartTime, ElapsedTime'; Filter = 'JobType = 62' }
     )
     clock = @(
         @{ Name = 'Clocks'; Namespace = 'root/cimv2'; Class = 'Win32_OperatingSystem'; Columns = 'LocalDateTime, CurrentTimeZone' }

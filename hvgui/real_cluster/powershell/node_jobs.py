@@ -28,13 +28,14 @@ JOB_KINDS = {
 """By JobType. 300 to 304 only prepare a migration."""
 _DISK_WORK = {1: FileWork.CREATE_DISK}
 """By the JobType of Msvm_StorageJob, which has numbers of its own."""
-_COPY_WORK = {61: FileWork.IMPORT, 62: FileWork.EXPORT}
+_COPY_WORK = {62: FileWork.EXPORT}
 _JOB_STATES = {
     2: TaskState.QUEUED,
     7: TaskState.SUCCEEDED,
     8: TaskState.CANCELLED,
     9: TaskState.CANCELLED,
     10: TaskState.FAILED,
+    32768: TaskState.SUCCEEDED,  # Completed with warnings
 }
 PAGE_BYTES = 4096
 _LOG_WAIT_MS = 20_000
@@ -94,7 +95,7 @@ class NodeJobs:
         return jobs
 
     def list_file_jobs(self, answer: TimedAnswer, now_ms: int) -> Iterator[FileJobReading]:
-        """Yield the jobs in an answer that create disks, export or import, for a reading of this moment."""
+        """Yield the jobs in an answer that create disks or export, for a reading of this moment."""
         read_ago_ms = now_ms - answer.answered_ms
         for rows, work_by_type in ((answer.rows.disk_jobs, _DISK_WORK), (answer.rows.copy_jobs, _COPY_WORK)):
             for row in rows or ():

@@ -43,7 +43,7 @@ WATCH_QUERIES = {
     "Jobs": WatchQuery(Part.STATES, "Msvm_ConcreteJob", "Jobs", "starts, checkpoints and merges in progress"),
     "JobOwners": WatchQuery(Part.JOB_OWNERS, "Msvm_SummaryInformation", "VMs of jobs", "which VM a job belongs to"),
     "DiskJobs": WatchQuery(Part.FILE_JOBS, "Msvm_StorageJob", "New disks", "how much of a new disk is written"),
-    "CopyJobs": WatchQuery(Part.FILE_JOBS, "Msvm_ConcreteJob", "Exports and imports", "how far the copy of a VM is"),
+    "CopyJobs": WatchQuery(Part.FILE_JOBS, "Msvm_ConcreteJob", "Exports", "how far the copy of a VM is"),
     "Addresses": WatchQuery(
         Part.GUESTS, "Msvm_GuestNetworkAdapterConfiguration", "IP addresses", "the IP addresses of its VMs"
     ),

@@ -1,7 +1,6 @@
 """The jobs that Hyper-V would list for a simulated task that writes files.
 
-Each new disk has a job of its own. The first half of a copy is its export. An import has no job, as on a host that
-hvgui itself runs on, so that the practice cluster never shows more than a real one may.
+Each new disk has a job of its own. The first half of a copy is its export. An import has no job, as in Hyper-V.
 """
 
 from __future__ import annotations

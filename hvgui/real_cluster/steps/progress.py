@@ -10,9 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.rules.knowledge.access_barriers import ReadTarget
 from hvgui.cluster.values.units import in_seconds
-from hvgui.exchange.inventory.access_errors import target_named
 from hvgui.exchange.recording.live_readings import FileJobReading, FileWork, LightReading
 from hvgui.exchange.recording.source import FileJobSource
 from hvgui.exchange.recording.step_records import RealStepKind, ScriptEnd, SentStep, StepGoal
@@ -34,8 +32,8 @@ class _Stage(NamedTuple):
 
     @property
     def has_jobs(self) -> bool:
-        """On this computer, Import-VM copies inside PowerShell, so any job of that kind is somebody else's."""
-        return self.work is not FileWork.IMPORT or target_named(self.node) is not ReadTarget.THIS_COMPUTER
+        """Import-VM copies the disks by itself. Hyper-V's job for an import only reads the configuration."""
+        return self.work is not FileWork.IMPORT
 
 
 def _stages_of(goal: StepGoal) -> list[_Stage]:

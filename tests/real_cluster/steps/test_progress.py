@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
@@ -15,7 +16,9 @@ from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, S
 from hvgui.lab.messages.step_progress import WhyUnmeasured
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.following.last_known_values import without_answers
-from hvgui.real_cluster.powershell.protocol import Part
+from hvgui.real_cluster.powershell.node_jobs import NodeJobs
+from hvgui.real_cluster.powershell.protocol import Part, Rows
+from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 from hvgui.real_cluster.practice.practice import SimulatedCluster
 from hvgui.real_cluster.steps.progress import ProgressTracker
 from hvgui.requests.storage.disks import AddDisks, NewDisk
@@ -60,10 +63,10 @@ CASES = {
     "second disk": (TWO_DISKS, [[(DISK, 5, 1)], [(DISK, 70, 0.5)]], (DISK, 1.5)),
     "two disks never overlap": (TWO_DISKS, [[(DISK, 5, 0.4), (DISK, 9, 0.1)]], (DISK, SEVERAL_JOBS)),
     "export": (COPY, [[(EXPORT, 5, 0.4)]], (EXPORT, 0.4)),
-    "import": (COPY, [[(EXPORT, 5, 1)], [(IMPORT, 20, 0.5)]], (IMPORT, 1.5)),
-    "import during the export": (COPY, [[(EXPORT, 30, 1)], [(IMPORT, 20, 0.5)]], (IMPORT, NO_JOB)),
+    "import": (COPY, [[(EXPORT, 5, 1)], [(IMPORT, 20, 0.5)]], (IMPORT, NO_JOB)),
+    "imported configuration": (StepGoal(RealStepKind.IMPORT, "HV1"), [[(IMPORT, 5, 1)]], (IMPORT, NO_JOB)),
     "one of two exports ends": (COPY, [[(EXPORT, 5, 1), (EXPORT, 9, 0.5)]], (None, SEVERAL_JOBS)),
-    "both exports end": (COPY, [[(EXPORT, 5, 1), (EXPORT, 9, 1)], [(IMPORT, 20, 0.5)]], (IMPORT, 1.5)),
+    "both exports end": (COPY, [[(EXPORT, 5, 1), (EXPORT, 9, 1)], []], (IMPORT, NO_JOB)),
 }
 
 
@@ -72,9 +75,11 @@ def test_step_is_only_measured_by_a_job_that_must_be_its_own(goal, polls, expect
     assert _track(goal, *polls) == expected
 
 
-def test_local_import_takes_no_percentage_from_another_job(monkeypatch):
-    monkeypatch.setenv("COMPUTERNAME", "hv1")
-    assert _track(COPY, [(EXPORT, 5, 1)], [(IMPORT, 20, 0.5)]) == (IMPORT, NO_JOB)
+@pytest.mark.parametrize("job_state", [7, 32768])
+def test_job_that_ends_with_warnings_has_succeeded(job_state):
+    row = {"InstanceID": "1", "JobType": 62, "JobState": job_state, "StartTime": 1, "ElapsedTime": 1}
+    answer = TimedAnswer("HV1", Part.FILE_JOBS, 9, 9, msgspec.convert({"CopyJobs": [row]}, Rows), None)
+    assert [job.state for job in NodeJobs("HV1").list_file_jobs(answer, 9)] == [TaskState.SUCCEEDED]
 
 
 def test_only_watched_nodes_are_asked_and_their_failures_end_with_the_step():
