@@ -223,6 +223,8 @@ CHECKPOINT_PURPOSES = _table(
 BACKING_UP = _table(((32776, "backingupvirtualmachine"), True))
 CHANGING_FILES = BACKING_UP | _table(((32772, "mergingdisks", "creatingsnapshot", "deletingsnapshot"), True))
 """A VM's OperationalStatus while its checkpoints and its files needn't match."""
+MIGRATING = _table(((32774, "migratingvirtualmachine"), True))
+"""A VM's OperationalStatus during a migration."""
 REPLICA_BROKER = _table(((115, "vmreplicabroker"), True))
 """The GroupType of the Hyper-V Replica Broker."""
 

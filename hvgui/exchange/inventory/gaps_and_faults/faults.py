@@ -15,7 +15,7 @@ from hvgui.cluster.rules.health.pool import UNUSABLE_STATES
 from hvgui.cluster.rules.storage.pool_health import health
 from hvgui.cluster.rules.storage.storage_access import is_on_offline_volume
 from hvgui.cluster.values.ids import NodeId
-from hvgui.exchange.inventory.format.enumerations import JOB_STATES, LOST_HEARTBEAT, REPLICA_BROKER
+from hvgui.exchange.inventory.format.enumerations import JOB_STATES, LOST_HEARTBEAT, MIGRATING, REPLICA_BROKER
 from hvgui.exchange.inventory.format.powershell_json import PsObject, as_list
 from hvgui.exchange.inventory.format.properties import bad_states
 from hvgui.exchange.inventory.gaps_and_faults.node_faults import node_faults
@@ -84,7 +84,11 @@ def _role_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFau
         for number, entry in parts.role_entries[section].items():
             vm = cluster.vms[number]
             states = bad_states(entry, f"{section}.State")
-            if states and not vm.is_failed and (vm.is_running or "Failed" in states):
+            listed = parts.vms.listed.get(vm.id)
+            # Each live migration takes the role offline for a moment.
+            is_migrating = listed is not None and is_among(listed, "OperationalStatus", MIGRATING)
+            should_be_online = vm.is_running and not is_migrating
+            if states and not vm.is_failed and (should_be_online or "Failed" in states):
                 yield ReportedFault(BadState.ROLE, vm=vm.id, state=states[0])
     for number, entry in parts.role_entries["groups"].items():
         if entry.quietly().number("LockedFromMoving") or entry.quietly().flag("LockedFromMoving"):

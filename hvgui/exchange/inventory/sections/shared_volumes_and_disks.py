@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import msgspec
 from msgspec.structs import replace
 
@@ -25,6 +27,7 @@ from hvgui.exchange.inventory.sections.san_paths import volume_accesses
 
 MAX_VOLUMES = 10_000
 _SHARED_FOLDER = "clusterstorage"
+_NUMBER = re.compile(r"[1-9][0-9]*")
 _HEADROOM = 2.0
 """A SAN is assumed to be this many times as fast as its busiest hour needs."""
 _UNSIZED = Origin(Source.ASSUMED, "the inventory doesn't specify it")
@@ -64,6 +67,7 @@ class InventoryStorage:
         self._volume_names: set[str] = set()
         self._volume_at: dict[str, VolumeId] = {}
         """Volumes by their folder's name in lower case, and by the start of their volume path."""
+        self._offline_without_folder: list[VolumeId] = []
         self._lun_at: dict[str, LunId] = {}
         """LUNs without a shared volume by the start of a path on them."""
         self._core_groups = core_groups(root)
@@ -184,6 +188,8 @@ class InventoryStorage:
             used = StandIns.volume_used_bytes if free is None else size - free
         volume = self._add_volume(name, size, used, owner, _volume_state(part, online), entry.text("Name"))
         self.listed[volume] = entry
+        if not folder and self.volumes[volume].state is VolumeState.OFFLINE:
+            self._offline_without_folder.append(volume)
         if folder and self.volumes[volume].name == folder:
             self._note_path(volume, part.text("FriendlyVolumeName"))
         else:
@@ -262,6 +268,10 @@ class InventoryStorage:
 
     def _volume_in_folder(self, folder: str, where: str) -> VolumeId:
         volume = self._volume_at.get(folder.lower())
+        if volume in self._offline_without_folder:
+            self._offline_without_folder.remove(volume)  # Its resource has the folder's name.
+        if volume is None:
+            volume = self._assign_to_offline_volume(folder)
         if volume is None:
             size_bytes = StandIns.volume_bytes
             used_bytes = StandIns.volume_used_bytes
@@ -275,6 +285,21 @@ class InventoryStorage:
             self.without_space.append(volume)
             self._volume_at.setdefault(folder.lower(), volume)
         return volume
+
+    def _assign_to_offline_volume(self, folder: str) -> VolumeId | None:
+        """Give a folder that no volume has to an offline one, of which a cluster may report no mount path."""
+        pathless = [self.volumes[volume] for volume in self._offline_without_folder]
+        if not folder or not pathless:
+            return None
+        # Both names often end in the same number, as Cluster Disk 3 and Volume3 do.
+        alike = (volume for volume in pathless if _NUMBER.findall(volume.name) == _NUMBER.findall(folder))
+        volume = next(alike, pathless[0])
+        self._offline_without_folder.remove(volume.id)
+        self._findings.note(volume.name, f"This offline volume was assumed to have the folder {folder}.")
+        self.volumes[volume.id] = replace(volume, name=folder)
+        self._volume_names.add(folder.lower())
+        self._volume_at[folder.lower()] = volume.id
+        return volume.id
 
     def _file_share_volume(self, server: str, share: str, where: str) -> VolumeId:
         key = f"\\\\{server}\\{share}"
