@@ -121,7 +121,7 @@ class LabHealth:
 
     @property
     def may_be_critical(self) -> bool:
-        """Whether the cluster `is_critical`, or an unaccepted gap in the inventory may hide a critical finding."""
+        """Whether the cluster `is_critical`, or an unaccepted gap or unopened disk may hide a critical finding."""
         return self._record.may_be_critical
 
     def report(self, *, is_as_read: bool = False) -> str:

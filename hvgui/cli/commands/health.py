@@ -70,7 +70,8 @@ def add_health_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--strict",
         action="store_true",
-        help="exit with 1 if a critical finding isn't accepted, even if it's fixed in the lab, or a gap may hide one",
+        help="exit with 1 if a critical finding isn't accepted, even if it's fixed in the lab, or a gap or an "
+        "unopened disk may hide one",
     )
     parser.set_defaults(run=run_health)
 

@@ -100,6 +100,7 @@ _OF_MIGRATIONS = (
         cure="Compare the nodes' firmware and updates, or turn on processor compatibility when the VM is next off.",
         events=(21026,),
     ),
+    # Only stored faults have this key. Event 21501 can carry any text, so its number tells no cause.
     ErrorRow(
         {},
         _MOVES,
@@ -107,7 +108,6 @@ _OF_MIGRATIONS = (
         cause="too many live migrations ran at once",
         confirmed_by=("node-busy",),
         cure="Wait until the other migrations have ended.",
-        events=(21501,),
     ),
     ErrorRow(
         {0x80070534: "an account's name couldn't be resolved"},
@@ -136,7 +136,7 @@ _OF_VMS = (
         cause="the host lacks a virtual switch that the VM uses",
         confirmed_by=("no-switch", "missing-switch"),
         cure="Connect the VM's network adapter to a switch that exists there.",
-        events=(21125, 33012),
+        events=(21125, 21159, 33012),
     ),
     ErrorRow(
         {NO_LOGON_RIGHT: "an account lacks the right to log on in this way"},
@@ -156,7 +156,7 @@ _OF_VMS = (
         CausePlace.NODE,
         key="memory",
         cause="the host has too little available memory",
-        confirmed_by=("memory", "group-memory", "no-memory-to-start"),
+        confirmed_by=("memory", "group-memory", "no-memory-to-start", "gives-way", "waiting-surplus"),
         error_classes=("OutOfMemory",),
         other_causes="Without NUMA spanning, the memory of one NUMA node is the limit.",
         cure="Free some memory there, or give the VM less.",
@@ -213,6 +213,14 @@ _OF_VMS = (
         cause="the guest's shutdown service doesn't respond",
         other_causes="The guest may still be starting, or it may hang.",
         cure="Wait a few minutes, or look at the VM's console.",
+    ),
+    ErrorRow(
+        {32782: "a shutdown is already in progress"},
+        frozenset({FailedOperation.SHUT_DOWN}),
+        CausePlace.VM,
+        key="shutting-down",
+        cause="the guest is already shutting down",
+        cure="Wait, and look at the VM's console. The guest may be installing updates.",
     ),
     ErrorRow(
         dict.fromkeys((0x80070050, 0x800700B7), "a file already exists"),

@@ -92,7 +92,7 @@ def forecast_together(
         is_complete=not tracker.unfinished,
         caveats=caveats_of(dict.fromkeys(problems)),
     )
-    draft = replace(draft, harm=harm)
+    draft = replace(draft, harm=harm, problems=tuple(dict.fromkeys(problems)))
     if all(map(is_job_that_moves_vms, requests)):
         brief = brief_of_moves(draft.message, draft, worsening)
     else:
@@ -103,7 +103,6 @@ def forecast_together(
         message=message,
         brief=brief,
         consequences=worsening,
-        problems=tuple(dict.fromkeys(problems)),
         seconds_of_work=clock() - began,
     )
 

@@ -15,6 +15,7 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.results.verdict import ReasonCode
 from hvgui.cluster.results.what_if import Interruptions
 from hvgui.cluster.rules.knowledge.last_known import with_vms_already_lost
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -41,7 +42,19 @@ def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, f
     """
     before = with_vms_already_lost(before, after.cluster)
     worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
+    if _only_echoes_a_start(worsening, before, after.cluster):
+        worsening = replace(worsening, statements=worsening.without(Aspect.N_MINUS_1).statements)
     return replace(with_statements(worsening, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worsening.assumed))
+
+
+def _only_echoes_a_start(worsening: Assessment, before: Cluster, after: Cluster) -> bool:
+    """Return whether a failover is only in doubt for the fault of a VM that the job starts, which warns by itself."""
+    verdict = worsening.node_failure
+    if verdict is None or [reason.code for reason in verdict.reasons] != [ReasonCode.KNOWN_FAULT.value]:
+        return False
+    were_stopped = (vm.id for vm in before.vms.values() if not vm.state.holds_memory)
+    started_names = {after.vms[vm].name for vm in were_stopped if vm in after.vms and after.vms[vm].is_running}
+    return not started_names.isdisjoint(verdict.reasons[0].objects)
 
 
 class MaintenanceWatch:

@@ -119,7 +119,8 @@ def with_caveats(brief: Brief, harm: Harm) -> Brief:
     """Return the answer with the caveats before its other remarks. It's then no better than they are."""
     with_them = extended(replace(brief, remarks=()), harm.caveats)
     # The other remarks don't decide the color, which may be that of a verdict.
-    all_remarks = sorted((*with_them.remarks, *brief.remarks), key=lambda remark: -remark.rating.rank)
+    distinct = dict.fromkeys((*with_them.remarks, *brief.remarks))
+    all_remarks = sorted(distinct, key=lambda remark: -remark.rating.rank)
     return replace(with_them, remarks=tuple(all_remarks))
 
 

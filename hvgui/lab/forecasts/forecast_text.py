@@ -21,7 +21,7 @@ from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_forecast_seconds, format_seconds
 from hvgui.lab.forecasts.checkpoint_time import is_checkpoint_time_unknown
 from hvgui.lab.forecasts.cluster_wide import affects_whole_cluster
-from hvgui.lab.forecasts.finding_remarks import with_rating_of_job
+from hvgui.lab.forecasts.finding_remarks import faults_among, with_rating_of_job
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import Forecast, Span
 from hvgui.requests.core.problems import blockers
@@ -57,14 +57,18 @@ def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) ->
 
 
 def forecast_brief(text: str, forecast: Forecast, worsening: Assessment) -> Brief:
-    """Return a forecast's text with the problems that the request causes, but without its caveats."""
+    """Return a forecast's text with the problems that the request causes, and only the first of its caveats.
+
+    That one is a fault which can keep the job from working, and so precedes equally serious consequences.
+    """
     rating = RATINGS[forecast.result]
     interrupts = forecast.snapshots is not None and forecast.snapshots.interrupts
     if forecast.stay_offline or forecast.harm.vms or interrupts:
         rating = worst_rating(rating, Rating.WARNING)
     elif forecast.harm.unjudged:
         rating = worst_rating(rating, Rating.UNKNOWN)
-    return brief_of(text, rating, forecast_remarks(worsening), (rests_on(worsening),))
+    faults = [fault for fault in faults_among(forecast.problems) if fault in forecast.harm.caveats]
+    return brief_of(text, rating, (*faults[:1], *forecast_remarks(worsening)), (rests_on(worsening),))
 
 
 def is_job_that_moves_vms(request: Request) -> bool:

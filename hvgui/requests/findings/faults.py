@@ -17,7 +17,12 @@ from hvgui.cluster.rules.effects import Effect, RequestAction
 from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, RULE_OF_STATE, severity_of_fault, still_applies
 from hvgui.cluster.rules.health.check import JOB_OF_ACTION, FaultRule, FindingScope, volume_of
 from hvgui.cluster.rules.health.error_keys import build_error_key, is_dismissed
-from hvgui.cluster.rules.health.logged_causes import find_common_cause, name_error, quote_windows
+from hvgui.cluster.rules.health.logged_causes import (
+    endangers_all_file_jobs,
+    find_common_cause,
+    name_error,
+    quote_windows,
+)
 from hvgui.cluster.rules.knowledge.gaps import open_faults
 from hvgui.cluster.rules.storage.node_drives import with_present_drives
 from hvgui.cluster.values.ids import VmId
@@ -117,8 +122,23 @@ def _finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding
         vms_affected,
         details=tuple(details[:_MAX_DETAILS]),
         explains=rule.explains,
-        endangers_instead=() if all(map(rule.is_harmless, faults)) else None,
+        endangers_instead=_find_other_actions(rule, faults),
     )
+
+
+def _find_other_actions(rule: FaultRule, faults: Sequence[ReportedFault]) -> tuple[RequestAction, ...] | None:
+    """Return the actions that some faults endanger. None: those of their check."""
+    if all(map(rule.is_harmless, faults)):
+        return ()
+    if any(map(endangers_all_file_jobs, faults)):
+        return tuple(dict.fromkeys(action for fault in faults for action in _list_endangered_actions(fault)))
+    return None
+
+
+def _list_endangered_actions(fault: ReportedFault) -> tuple[RequestAction, ...]:
+    kind = fault.kind.finding_kind
+    of_check = CHECK_OF_KIND[kind].endangered_by(kind)
+    return (*of_check, *JOB_OF_ACTION) if endangers_all_file_jobs(fault) else of_check
 
 
 def _texts(cluster: Cluster, rule: FaultRule) -> list[str]:
@@ -188,8 +208,7 @@ def fault_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
 def _endangering_faults(cluster: Cluster, action: RequestAction) -> _FaultIndex:
     index = _FaultIndex(defaultdict(list), defaultdict(list), [], [])
     for fault in cluster.gaps.faults:
-        kind = fault.kind.finding_kind
-        if fault.kind not in RULE_OF_STATE or action not in CHECK_OF_KIND[kind].endangered_by(kind):
+        if fault.kind not in RULE_OF_STATE or action not in _list_endangered_actions(fault):
             continue
         if fault.vm is None:
             index.others.append(fault)

@@ -11,6 +11,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState
 from hvgui.cluster.records.vms import VirtualMachine
@@ -19,6 +21,7 @@ from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND, checks_of, kind_
 from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
+from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.core.guesses import unless_guessed
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
@@ -113,11 +116,25 @@ def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Pro
     if blockers(problems):
         return without_unfounded(cluster, request, unless_guessed(cluster, problems, request.check))
     effects = tuple(request.effects(cluster))
-    if warnings := warnings_on(cluster, effects):
+    if found := warnings_of(endangering(cluster, effects)):
+        problems = tuple(_with_logged_cause(problem, found, effects) for problem in problems)
+        warnings = [warning.problem for warning in found]
         codes = {problem.code for problem in problems}
         new_warnings = [warning for warning in warnings if codes.isdisjoint(CHECK_OF_KIND[warning.cause].told_as)]
         problems = tuple(dict.fromkeys((*new_warnings, *problems)))
     return (*problems, *unknown_warnings(cluster, effects, needs_of_request(cluster, request), problems))
+
+
+def _with_logged_cause(problem: Problem, found: Sequence[FindingWarning], effects: Sequence[Effect]) -> Problem:
+    """Return the warning that a VM was read as failed with the cause and the cure that its logs have, if any."""
+    if problem.code != FAILED_WHEN_READ:
+        return problem
+    vms = {vm.id for effect in effects for vm in effect.vms}
+    for warning in found:
+        is_logged_error = FAILED_WHEN_READ in CHECK_OF_KIND[warning.problem.cause].told_as
+        if is_logged_error and not vms.isdisjoint(warning.findings[0].vms):
+            return replace(warning.problem, code=FAILED_WHEN_READ)
+    return problem
 
 
 def finding_behind(request: Request, cluster: Cluster, problem: Problem) -> HealthFinding | None:

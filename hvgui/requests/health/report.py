@@ -235,10 +235,12 @@ class HealthReport(msgspec.Struct, frozen=True):
 
     @property
     def may_be_critical(self) -> bool:
-        """Return whether the cluster is critical, or could be if everything had been read.
+        """Return whether the cluster is critical, or could be if everything were known.
 
-        Accepted gaps don't count.
+        A disk file that can't be opened may be lost, whatever reason Windows gives. Accepted findings don't count.
         """
+        if any(kind_in_table(finding.key) == "chain-broken" for finding in self.open_findings):
+            return True
         unread = (finding for finding in self.open_findings if finding.is_gap and finding.severity.rating.is_trouble)
         return self.is_critical or (self.has_open_question and any(unread))
 

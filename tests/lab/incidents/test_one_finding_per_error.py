@@ -40,6 +40,8 @@ from hvgui.requests.vms.snapshots import MergeSnapshots, TakeSnapshot
 INVENTORIES = Path(__file__).parents[2] / "data" / "inventories"
 READ = datetime(2026, 12, 15, 9, 10, tzinfo=UTC)
 IN_USE = "0x80070020"
+DAMAGED = "0x80070570"
+DENIED = "0x80070005"
 FILE_JOBS = {"start", "migrate", "checkpoint", "merge", "export"}
 
 
@@ -59,16 +61,27 @@ class Rowan:
         self.inventory = json.loads((INVENTORIES / "rowan-sound.json").read_bytes())
         self.vms = {vm["Name"]: vm for vm in self.inventory["vms"]}
 
-    def log(self, hours: float, name: str, number: int, *fields: str, level: int = 2, words: str = "") -> Rowan:
+    def log(
+        self,
+        hours: float,
+        name: str,
+        number: int,
+        *fields: str,
+        level: int = 2,
+        words: str = "",
+        names_vm: bool = True,
+        provider: EventProvider = EventProvider.VMMS,
+    ) -> Rowan:
         vm = self.vms[name]
-        provider, log = EventProvider.VMMS, WindowsLog.VMMS
+        about = [name, vm["Id"]] if names_vm else []
+        log = WindowsLog.VMMS if provider is EventProvider.VMMS else WindowsLog.SYSTEM
         if number in (18500, 18518, 18590):
             provider, log = EventProvider.WORKER, WindowsLog.WORKER
         for excerpt in self.inventory["incidentLogs"]:
             if (excerpt["ComputerName"], excerpt["LogName"]) == (vm["ComputerName"], log.value):
                 excerpt["LastRecordId"] += 1
                 event = {"RecordId": excerpt["LastRecordId"], "TimeCreated": ago(hours), "Level": level, "Id": number}
-                event |= {"ProviderName": str(provider), "Properties": [name, vm["Id"], *fields]}
+                event |= {"ProviderName": str(provider), "Properties": [*about, *fields]}
                 excerpt["Events"].append(event | {"Message": words})
         return self
 
@@ -134,12 +147,62 @@ def test_each_code_has_one_finding_that_names_its_vms(number: int, kind: str) ->
         (2, 9999, "0x80070050", {"export"}),
         (2, 18350, "0x80004005", {"export"}),
         (50, 15130, IN_USE, {"start"}),
+        (2, 15130, DAMAGED, FILE_JOBS),
+        (50, 15130, DAMAGED, FILE_JOBS - {"checkpoint"}),
+        (2, 15130, "0x80070070", {"start"}),
+        (2, 18012, DAMAGED, FILE_JOBS),
+        (2, 18012, "0x80070002", {"checkpoint"}),
     ],
 )
 def test_error_warns_the_jobs_that_it_endangers(hours: int, number: int, code: str, jobs: set[str]) -> None:
     rowan = Rowan().log(hours, "LEARN", number, code)
     rowan.vms["LEARN"].update(State="Off", MemoryAssigned=0)
     assert warned_jobs(rowan.read()) == jobs
+
+
+@pytest.mark.parametrize(
+    ("number", "code", "words", "jobs"),
+    [
+        (18350, DENIED, r"'\\NAS\backup\LEARN\Virtual Machines'", {"export"}),
+        (18350, DENIED, r"From '{own}' to '\\NAS\backup\LEARN.vhdx'", {"export"}),
+        (18350, "0x80070070", r"Von „{own}“ nach „E:\Meine Exporte\LEARN.vhdx“", {"export"}),
+        (18350, DAMAGED, r"From '{own}' to '\\NAS\backup\LEARN.vhdx'", FILE_JOBS),
+        (18350, DENIED, "'{own}'", FILE_JOBS),
+        (18350, DENIED, "No path", FILE_JOBS),
+        (9999, IN_USE, r"'D:\Other\a.vhdx'", set()),
+        (9999, IN_USE, r"'D:\Other\Virtual Machines\a.vmrs'", FILE_JOBS),
+        (9999, IN_USE, r"'\\?\Volume{{1}}\a.vhdx'", FILE_JOBS),
+        (9999, IN_USE, r"'\\ROW-H1\C$\ClusterStorage\a.vhdx'", FILE_JOBS),
+    ],
+)
+def test_path_that_is_not_the_vms_only_concerns_its_own_job(number: int, code: str, words: str, jobs: set[str]) -> None:
+    rowan = Rowan()
+    own_path = rowan.vms["LEARN"]["HardDrives"][0]["Path"].upper()
+    assert warned_jobs(rowan.log(2, "LEARN", number, code, words=words.format(own=own_path)).read()) == jobs
+
+
+@pytest.mark.parametrize(("number", "kind"), [(21024, "migration-failed"), (19100, "merge-failed")])
+@pytest.mark.parametrize(
+    ("seconds_apart", "node_of", "is_taken"), [(0.5, "WIFI", True), (9, "WIFI", False), (0, "HOMES", False)]
+)
+def test_failure_is_explained_by_its_nodes_error_of_that_second(
+    number: int, kind: str, seconds_apart: float, node_of: str, is_taken: bool
+) -> None:
+    rowan = Rowan().log(2, "LEARN", number)
+    rowan.log(2 - seconds_apart / 3600, node_of, 20306, "0x80070070", names_vm=False)
+    (fault,) = (fault for fault in rowan.read().gaps.faults if fault.kind.finding_kind == kind)
+    assert fault.cause_key == ("volume-full" if is_taken else "")
+
+
+def test_denied_merge_is_about_the_disks_of_its_vm() -> None:
+    faults = Rowan().log(2, "LEARN", 19100, DENIED, words="Nein.").read().gaps.faults
+    assert [fault.cause_key for fault in faults if fault.event_id] == ["file-rights"]
+
+
+def test_missing_switch_is_an_event_of_the_cluster_provider() -> None:
+    cluster = Rowan().log(2, "LEARN", 21125, provider=EventProvider.HIGH_AVAILABILITY).read()
+    assert warned_jobs(cluster) == {"migrate"}
+    assert [fault.cause_key for fault in cluster.gaps.faults if fault.event_id] == ["no-switch"]
 
 
 @pytest.mark.parametrize(("success", "job"), [(18500, "start"), (18518, ""), (19080, "merge")])

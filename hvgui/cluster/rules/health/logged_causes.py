@@ -6,16 +6,29 @@ from collections.abc import Sequence
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import ReportedFault
+from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.rules.effects import Effect
 from hvgui.cluster.rules.health.check import FaultRule, FindingScope, always, is_on_its_node
 from hvgui.cluster.values.error_causes import ROW_OF_KEY, UNKNOWN_CAUSE, describe_cause, describe_first_cause
-from hvgui.cluster.values.error_rows import ErrorRow
+from hvgui.cluster.values.error_rows import ErrorRow, FileTrouble
 from hvgui.cluster.values.windows_errors import code_in_text, error_sentence, normalize_code
 
 CAUSE_ON_TARGET = "no-listener"
 """The cause of a failed migration that lies in its target, although its source logs the error."""
 _MAX_QUOTED_CHARACTERS = 300
+_FAILED_STARTS = (BadState.START_FAILED, BadState.START_ERRORS)
+_LASTING_TROUBLES = (FileTrouble.DAMAGED, FileTrouble.PARENT_ABSENT, FileTrouble.PARENT_CHANGED)
+
+
+def endangers_all_file_jobs(fault: ReportedFault) -> bool:
+    """Return whether an operation has failed on a file of its VM, which every other job has to open too.
+
+    A VM that didn't start hasn't opened its files since, so all but a lock counts. Otherwise only damage does.
+    """
+    row = ROW_OF_KEY.get(fault.cause_key)
+    if row is None or row.file in (None, FileTrouble.IN_USE):
+        return False
+    return fault.kind in _FAILED_STARTS or row.file in _LASTING_TROUBLES
 
 
 def find_common_cause(faults: Sequence[ReportedFault]) -> ErrorRow | None:

@@ -226,7 +226,7 @@ CHECKS = (
                 BadState.VM_WITHOUT_STORAGE,
                 "{who} has lost its storage",
                 "Its state was {fault.state} when the {cluster} was read, so it won't start when it's needed.",
-                "Restore its files, or remove the VM.",
+                "Bring its storage online, or restore its files.",
                 each=FindingScope.FAULT,
                 fails_test=True,
             ),

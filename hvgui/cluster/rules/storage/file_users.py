@@ -30,7 +30,7 @@ def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[Virtua
     # The index also has the VMs that needed the file once.
     candidates = sorted(_users_by_path(cluster).get(path, ()))
     users = [cluster.vms[user] for user in candidates if user != vm and user in cluster.vms]
-    users = [user for user in users if path in _needed_paths(user)]
+    users = [user for user in users if path in needed_paths(user)]
     # On another node, the path of a local file means another file.
     return tuple(user for user in users if node in (None, user.owner))
 
@@ -127,13 +127,14 @@ def _with_vms(index: _FileIndex, vms: dict[VmId, VirtualMachine], revision: int 
     # Only the paths of changed VMs are read again, or moving many VMs would read all paths for each of them.
     changed = [vm for vm in vms.values() if index.vms.get(vm.id) is not vm]
     for vm in changed:
-        for path in _needed_paths(vm):
+        for path in needed_paths(vm):
             if vm.id not in users.get(path, ()):
                 users[path] = (*users.get(path, ()), vm.id)
     return _FileIndex(revision, vms, users)
 
 
-def _needed_paths(vm: VirtualMachine) -> set[str]:
+def needed_paths(vm: VirtualMachine) -> set[str]:
+    """Return the comparable paths of a VM's disk files, with those of its checkpoints and their parents."""
     paths: list[str] = []
     for disk in disk_files(vm):
         paths += (real_path(vm, disk), disk.parent)

@@ -23,13 +23,14 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.cluster.values.windows_errors import codes_in_text, error_sentence, rank_codes
 from hvgui.exchange.inventory.format.powershell_json import as_datetime
 from hvgui.lab.incidents.from_logs.event_schemas import OF_FAILED_ROLE, EventMeaning, form_of
-from hvgui.lab.incidents.from_logs.logged_errors import find_clues
+from hvgui.lab.incidents.from_logs.logged_errors import SAME_SECOND_MS, find_clues, select_explaining
 from hvgui.lab.incidents.log_faults.causing_nodes import with_causing_node
 from hvgui.lab.incidents.log_faults.search import FaultSearch, events_of
 from hvgui.requests.checks.drain_checks import bound_vms
 
 _CHECKPOINT_ERRORS = (10150, 18012, 18016)
 _HALF_MINUTE_NS = nanoseconds(30)
+_SAME_SECOND_NS = nanoseconds(SAME_SECOND_MS / 1000)
 _OPERATIONS = {
     BadState.MIGRATION_FAILED: FailedOperation.MIGRATE,
     BadState.START_FAILED: FailedOperation.START,
@@ -202,13 +203,19 @@ def _fault(search: FaultSearch, kind: BadState, attempt: _Attempt) -> ReportedFa
 
 
 def find_clues_around(search: FaultSearch, vm: VmId, failure: LoggedEvent) -> ErrorClues:
-    """Return what any node has logged about a VM in the minute of a failure."""
+    """Return what any node has logged about a VM in the minute of a failure, or its own node in that second."""
     events = search.happened.events
     first = bisect_left(events, failure.time_ns - _HALF_MINUTE_NS, key=attrgetter("time_ns"))
     end = bisect_right(events, failure.time_ns + _HALF_MINUTE_NS, key=attrgetter("time_ns"))
-    errors = [event for event in events[first:end] if vm in event.subjects.vms and event.is_error_or_warning]
+    around = [event for event in events[first:end] if event.is_error_or_warning]
+    errors = [event for event in around if vm in event.subjects.vms]
+    of_node = (event for event in around if event.node == failure.node and not event.subjects.vms)
+    same_second = (event for event in of_node if abs(event.time_ns - failure.time_ns) <= _SAME_SECOND_NS)
+    explaining = select_explaining(failure, errors, same_second)
+    search.settle(explaining)
     # The failure's own code outranks an equally telling one beside it.
-    return find_clues(sorted(errors, key=lambda event: event == failure))
+    errors.sort(key=lambda event: event == failure)
+    return find_clues([*explaining, *errors], search.cluster.vms.get(vm))
 
 
 def _explain(fault: ReportedFault, clues: ErrorClues) -> ReportedFault:

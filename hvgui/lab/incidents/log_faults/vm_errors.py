@@ -1,7 +1,7 @@
 """Finds the errors that name a VM, and that no other search has placed.
 
-A failed start or replication lasts until one has worked. An error about a file lasts for a day, and endangers the jobs
-that haven't worked since. Any other error is a remark for a day.
+A failed start or replication lasts until one has worked. An error about its files lasts for a day, and endangers the
+jobs that haven't worked since. Any other error is a remark for a day.
 Only levels, IDs and codes decide, so the language of a log doesn't matter.
 """
 
@@ -20,8 +20,10 @@ from hvgui.cluster.records.protection import ReplicationHealth
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.records.windows_events import EventProvider
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
+from hvgui.cluster.rules.health.logged_causes import endangers_all_file_jobs
 from hvgui.cluster.rules.knowledge.facts import source_of
 from hvgui.cluster.rules.reported_faults import vms_with
+from hvgui.cluster.rules.storage.foreign_paths import has_only_foreign_paths
 from hvgui.cluster.rules.vms.protection import is_lagging
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.error_causes import choose_cause
@@ -29,7 +31,7 @@ from hvgui.cluster.values.error_rows import FailedOperation
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.windows_errors import best_code, find_cause, is_file_error, normalize_code, rank_codes
 from hvgui.lab.incidents.from_logs.event_schemas import OF_FAILED_ROLE, EventMeaning, form_of
-from hvgui.lab.incidents.from_logs.logged_errors import codes_of, find_clues
+from hvgui.lab.incidents.from_logs.logged_errors import codes_of, find_clues, whole_text
 from hvgui.lab.incidents.from_logs.wording import own_words
 from hvgui.lab.incidents.log_faults.causing_nodes import with_causing_node
 from hvgui.lab.incidents.log_faults.failed_operations import (
@@ -42,7 +44,7 @@ from hvgui.lab.incidents.log_faults.search import FAILED_STATES, MAX_LINES, Faul
 
 _FAILED_STARTS = ((EventProvider.WORKER, 3112), (EventProvider.WORKER, 12030), (EventProvider.VMMS, 15130))
 _FAILED_REPLICATION = (EventProvider.VMMS, 32022)
-_OF_MIGRATIONS = ((EventProvider.VMMS, 21026), (EventProvider.VMMS, 21125))
+_OF_MIGRATIONS = ((EventProvider.VMMS, 21026), (EventProvider.HIGH_AVAILABILITY, 21125))
 """These endanger a migration whatever their code is. No documentation confirms 21026, so they spare no other job."""
 _OF_EXPORTS = (EventProvider.VMMS, 18350)
 """No documentation confirms this one either. If it's wrong, an export gets a needless warning for a day."""
@@ -93,7 +95,7 @@ class _ErrorJudge:
         endangering: list[LoggedEvent] = []
         unplaced_by_code = {}
         for code, events in _group_by_code(unknown).items():
-            of_jobs = [event for event in events if _find_endangered_jobs(event, code)]
+            of_jobs = [event for event in events if self._find_endangered_jobs(vm, event, code)]
             if of_jobs:
                 yield from self._judge_jobs(vm, of_jobs, code)
             endangering += of_jobs
@@ -119,6 +121,10 @@ class _ErrorJudge:
         clues = find_clues_around(self._search, vm.id, last)
         code, row = choose_cause(clues, FailedOperation.START)
         fault = replace(fault, amount=code, cause_key=row.key if row else "", words=clues.words)
+        if endangers_all_file_jobs(fault):
+            worked_ns = self._find_last_successes_ns(vm)
+            worked = (job for job in EndangeredJob if worked_ns.get(job, last.time_ns) > last.time_ns)
+            fault = replace(fault, spared_jobs=tuple(worked))
         yield with_causing_node(self._search, fault, last)
 
     def _judge_replications(self, vm: VirtualMachine, errors: Sequence[LoggedEvent]) -> Iterator[ReportedFault]:
@@ -132,7 +138,7 @@ class _ErrorJudge:
         worked_ns = self._find_last_successes_ns(vm)
         endangered = set()
         for event in errors:
-            for job in _find_endangered_jobs(event, code):
+            for job in self._find_endangered_jobs(vm, event, code):
                 if worked_ns.get(job, event.time_ns) <= event.time_ns:
                     endangered.add(job)
         if not endangered:
@@ -143,6 +149,16 @@ class _ErrorJudge:
         spared = tuple(job for job in EndangeredJob if job not in endangered)
         fault = self._build_fault(BadState.VM_ERRORS, vm, errors)
         yield replace(fault, amount=code, cause_key=row.key if row else "", spared_jobs=spared)
+
+    def _find_endangered_jobs(self, vm: VirtualMachine, event: LoggedEvent, code: int) -> tuple[EndangeredJob, ...]:
+        job = _find_own_job(event, code)
+        own_jobs = () if job is None else (job,)
+        if not is_file_error(code):
+            return own_jobs
+        is_export = job is EndangeredJob.EXPORT
+        if has_only_foreign_paths(self._search.cluster, vm, whole_text(event), code, is_export=is_export):
+            return own_jobs
+        return tuple(EndangeredJob)
 
     def _find_last_successes_ns(self, vm: VirtualMachine) -> dict[EndangeredJob, int]:
         """Return when each job has last worked."""
@@ -248,13 +264,6 @@ def _group_by_code(errors: Iterable[LoggedEvent]) -> dict[int, list[LoggedEvent]
     for event in errors:
         errors_by_code[_find_code(event)].append(event)
     return errors_by_code
-
-
-def _find_endangered_jobs(event: LoggedEvent, code: int) -> tuple[EndangeredJob, ...]:
-    if is_file_error(code):
-        return tuple(EndangeredJob)
-    job = _find_own_job(event, code)
-    return () if job is None else (job,)
 
 
 def _find_own_job(event: LoggedEvent, code: int) -> EndangeredJob | None:
