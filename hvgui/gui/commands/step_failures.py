@@ -33,7 +33,7 @@ class StepFailure(NamedTuple):
     @property
     def text(self) -> str:
         """The headline and its explanation."""
-        return f"{self.headline} {self.explanation}"
+        return f"{self.headline} {self.explanation}".replace("\n", " ")
 
     def concerns(self, vm: VirtualMachine) -> bool:
         """Return whether the step was on this VM, or one of those that were to follow it."""
@@ -53,12 +53,13 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
     headline = f"{state}: {step.sent.title}."
     if step.state is RealStepState.DONE:
         headline = tr("The steps ended early.")
+    why_failed = "\n".join(step.failure_paragraphs)
     vm = _find_stopped_vm(step, bridge)
     if vm is None:
-        return StepFailure(step, headline, step.why_failed, rating)
+        return StepFailure(step, headline, why_failed, rating)
     left = tr("{vm} was left {state}.", vm=vm.name, state=label(vm.state))
     objection = _why_not_start(vm, bridge.cluster)
-    explanation = " ".join(filter(None, (objection, headline, step.why_failed)))
+    explanation = " ".join(filter(None, (objection, headline, why_failed)))
     is_busy = any(other.sent.goal.vm == step.sent.goal.vm for other in bridge.unended_steps())
     vm_to_start = None if objection or is_busy else vm
     return StepFailure(step, left, explanation, rating, is_vm_stopped=True, vm_to_start=vm_to_start)

@@ -21,7 +21,7 @@ from hvgui.gui.jobs.backend import Backend, ButtonState, OnRealCluster
 from hvgui.gui.jobs.part import JobPart, JobParts
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
-from hvgui.gui.model.labels.real_steps import step_state, step_text
+from hvgui.gui.model.labels.real_steps import step_brief, step_state, step_text
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import PreviewQuestion
@@ -217,7 +217,7 @@ class RealBackend(Backend):
             _, rating = step_state(last)
             if last.expects_next and not rating.is_trouble:
                 rating = Rating.IN_PROGRESS
-            return Brief(step_text(last), rating)
+            return replace(step_brief(last), rating=rating)
         steps = self._steps(self._step_ids)
         cancellations = self._steps(self._cancellation_ids)
         if len(self._step_ids) > 1:
@@ -230,7 +230,7 @@ class RealBackend(Backend):
         _, rating = step_state(step)
         if self._job.has_measurements and not rating.is_trouble and not step.is_canceled:
             return None
-        return Brief(step_text(step), rating)
+        return step_brief(step)
 
     # What the confirmation would warn of
 

@@ -74,7 +74,8 @@ def recall_failures(goals: Iterable[StepGoal], steps: Sequence[ExecutedStep]) ->
         last = find_last_attempt(goal, steps)
         if last is None or last.end is None or (explanation := last.explanation) is None:
             continue
-        reason = " ".join(filter(None, explanation.describe_reason())) or last.end.error
+        sentences = (*explanation.describe_cause(), *explanation.describe_cure())
+        reason = " ".join(filter(None, sentences)) or last.end.error
         text = " ".join(f"The last attempt failed: {last.sent.title}. {reason}".split())
         yield Remark(Rating.WARNING if last.has_open_failure else Rating.IN_PROGRESS, text)
 

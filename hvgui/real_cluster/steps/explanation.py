@@ -1,4 +1,8 @@
-"""Explains a step's failure: first what its repeated checks have found, and then what Windows' codes make likely."""
+"""Explains a step's failure in one order.
+
+First comes what happened to its nodes or storage, then what its repeated checks find, and then what Windows' codes make
+likely. An outage or a refusal is enough to explain it, so the guess is then dropped.
+"""
 
 from __future__ import annotations
 
@@ -26,12 +30,17 @@ from hvgui.exchange.recording.step_records import (
     StepCause,
     StepEnd,
 )
+from hvgui.exchange.runbook.import_guards import EXPORT_LOSS
 
 UNEXPLAINED_CAUSES = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFECT, StepCause.VM_FAILED)
 """The ends whose reason has to be looked for. A step that wasn't sent has just been checked, by its own guards."""
 _MAX_PROBLEMS = 3
 ENDANGERS_DATA = frozenset({"checkpoint-failed", "chain-broken"})
 """With these findings, a move, a restart or a merge can lose data. Their advice replaces every other."""
+MEANWHILE = "meanwhile"
+"""Among the codes of a found problem: it happened while the step ran."""
+DECISIVE = "decisive"
+"""Among the codes of a found problem: the step can't work with it."""
 _CMDLET_ERROR_ID = re.compile(r"(?:HRESULT )?[\w.-]+,[\w.-]+", re.ASCII)
 _MESSAGE_IDS = re.compile(r"\(MessageId ([\d ]+)\)", re.ASCII)
 """The import's script adds this to the findings of Compare-VM."""
@@ -80,6 +89,9 @@ class FailureExplanation:
         self._check = check or FailureChecked(end.time_ms, end.id, RecheckState.SKIPPED)
         # The ID of an error that the script has thrown by itself is only its message.
         self._error_id = answer.error_id if answer and _CMDLET_ERROR_ID.fullmatch(answer.error_id) else ""
+        self.error, opening, loss = end.error.partition(EXPORT_LOSS)
+        self.export_loss = opening + loss
+        """What the script of an import has found missing from its export. `error` is the rest of its report."""
         self._clues = self._collect_clues(sent, answer.codes if answer else ())
         self._problem_codes = {code for problem in self._check.problems for code in problem.codes}
         operation = self._find_operation(sent.goal.kind)
@@ -88,13 +100,18 @@ class FailureExplanation:
             row = None  # A query runs with the user's rights, and not with those of the VM.
         self.row = row or find_confirmed_cause(self._error_id.partition(",")[0], operation, self._problem_codes)
         self.problems = _choose_problems(self._check.problems, self.row)
+        self._is_explained = DECISIVE in self._problem_codes
+        if self._is_explained and self.row is not None and not self.row.is_confirmed_by(self._problem_codes):
+            self.row = None
 
     def _collect_clues(self, sent: SentStep, inner_codes: Sequence[int]) -> ErrorClues:
-        error = self._end.error
+        error = self.error
         logged = self._check.logged
         codes = rank_codes((*codes_in_text(error), *inner_codes, *codes_in_text(self._error_id), *logged.codes))
         message_ids = map(int, " ".join(_MESSAGE_IDS.findall(error)).split())
         path = path_kind_in(f"{error} {logged.words}")
+        if path is PathKind.NONE and logged.path is not None:
+            path = logged.path
         if path is PathKind.NONE and sent.goal.kind is RealStepKind.ADD_DISK:
             path = path_kind_in(" ".join(sent.goal.paths))
         return replace(logged, codes=tuple(codes), events=(*message_ids, *logged.events), path=path)
@@ -107,23 +124,36 @@ class FailureExplanation:
             return None
         return _OPERATION_OF_CMDLET.get(cmdlet) or _OPERATION_OF_KIND.get(kind, FailedOperation.OTHER)
 
-    def describe_reason(self) -> Iterator[str]:
-        """Yield the facts, the cause and the first cure, as far as they are known."""
-        may_advise = self._problem_codes.isdisjoint(ENDANGERS_DATA)
+    def describe_cause(self) -> Iterator[str]:
+        """Yield the facts and then the cause that Windows' code suggests, as far as they are known."""
         row = self.row
-        for index, problem in enumerate(self.problems):
-            yield f"{'Also' if index else 'A check afterward found'}: {problem.message}"
-            remedy = problem.remedy
+        introduction = "A check afterward found: "
+        for problem in self.problems:
+            if MEANWHILE in problem.codes:
+                yield problem.message
+                continue
+            yield introduction + problem.message
+            introduction = "Also: "
             if row is not None and row.is_confirmed_by(problem.codes):
                 yield describe_cause(row, is_confirmed=True)
-                remedy = remedy or row.cure
                 row = None
-            if may_advise or _endangers_data(problem):
-                yield remedy
         if row is not None:
             yield describe_cause(row)
-            if may_advise:
-                yield row.cure
+
+    def describe_cure(self) -> Iterator[str]:
+        """Yield what to do first, in the order of the causes. A danger to data leaves only its own advice."""
+        if self.export_loss:
+            yield self.export_loss
+        if dangers := list(filter(_endangers_data, self.problems)):
+            yield from (danger.remedy for danger in dangers)
+            return
+        row = self.row
+        for problem in self.problems:
+            yield problem.remedy
+            if row is not None and problem.remedy and row.is_confirmed_by(problem.codes):
+                row = None
+        if row is not None:
+            yield row.cure
 
     def describe_evidence(self) -> Iterator[str]:
         """Yield what follows the script's error: the log's words, all codes, and what isn't known."""
@@ -137,8 +167,8 @@ class FailureExplanation:
             yield f"Error ID: {self._error_id.replace(',', ', ')}."  # The space lets a long line wrap.
         if not self.problems:
             yield _WITHOUT_PROBLEMS[self._check.state]
-        if self.row is None and self._end.cause in UNEXPLAINED_CAUSES:
-            yield "Whether the check has found the cause is unknown." if self.problems else UNKNOWN_CAUSE
+        if self.row is None and not self._is_explained and self._end.cause in UNEXPLAINED_CAUSES:
+            yield "Whether that was the cause is unknown." if self.problems else UNKNOWN_CAUSE
 
 
 def _endangers_data(problem: FoundProblem) -> bool:
@@ -146,9 +176,13 @@ def _endangers_data(problem: FoundProblem) -> bool:
 
 
 def _choose_problems(problems: Sequence[FoundProblem], row: ErrorRow | None) -> list[FoundProblem]:
-    """Return the few problems that matter most: a danger to data, and then what confirms the cause."""
+    """Return the few problems that matter most: outages, a danger to data, what confirms the code, and refusals."""
 
-    def weigh(problem: FoundProblem) -> tuple[bool, bool]:
-        return _endangers_data(problem), row is not None and row.is_confirmed_by(problem.codes)
+    def weigh(problem: FoundProblem) -> tuple[bool, ...]:
+        confirms = row is not None and row.is_confirmed_by(problem.codes)
+        return _endangers_data(problem), confirms, DECISIVE in problem.codes
 
-    return sorted(problems, key=weigh, reverse=True)[:_MAX_PROBLEMS]
+    ranked = sorted(problems, key=weigh, reverse=True)
+    outages = [problem for problem in ranked if MEANWHILE in problem.codes]
+    checked = [problem for problem in ranked if MEANWHILE not in problem.codes]
+    return [*outages[:_MAX_PROBLEMS], *checked[:_MAX_PROBLEMS]]

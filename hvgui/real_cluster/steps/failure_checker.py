@@ -6,20 +6,22 @@ from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent
-from hvgui.exchange.recording.step_records import FailureChecked, FoundProblem, RecheckState, StepGoal
-from hvgui.lab.incidents.from_logs.logged_errors import find_clues
+from hvgui.cluster.values.error_causes import ErrorClues
+from hvgui.exchange.recording.step_records import FailureChecked, FoundProblem, RecheckState, ScriptEnd, StepGoal
+from hvgui.lab.incidents.from_logs.logged_errors import SAME_SECOND_MS, find_clues, select_explaining
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.evidence import GoalInReading, StepEvidence
 from hvgui.real_cluster.steps.explanation import UNEXPLAINED_CAUSES
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
+from hvgui.real_cluster.steps.outages import OutageWatch
 from hvgui.real_cluster.steps.repeated_checks import repeat_checks
-from hvgui.real_cluster.steps.settling import MAX_UNREAD_MS
+from hvgui.real_cluster.steps.settling import MAX_UNREAD_MS, SILENCE_MS
 from hvgui.real_cluster.steps.step_list import ExecutedStep
-from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import StartVm
 
@@ -36,14 +38,17 @@ class FailureChecker:
     def __init__(self, session: FollowedSession, journal: StepJournal) -> None:
         self._session = session
         self._journal = journal
-        self._watched: dict[str, tuple[Request, Sequence[Problem]]] = {}
+        self._watched: dict[str, tuple[Request, OutageWatch]] = {}
 
-    def watch(self, step_id: str, request: Request, accepted: Sequence[Problem]) -> None:
-        """Keep the request of a step that is sent, and the warnings with which it was confirmed."""
-        self._watched[step_id] = (request, accepted)
+    def watch(self, step_id: str, request: Request, record: ClusterRecord) -> None:
+        """Keep the request of a step that is sent, and note from now on what happens to its nodes and storage."""
+        goal = self._journal.step_with_id(step_id).sent.goal
+        self._watched[step_id] = (request, OutageWatch(goal, request, Cluster(record)))
 
     def on_update(self, update: Update) -> None:
         """Ask for a reading for each new failure, and check those whose reading has come or is overdue."""
+        for _, outages in self._watched.values():
+            outages.note(update.happenings)
         for step in map(self._journal.step_with_id, list(self._watched)):
             if step.end is None or step.is_open:
                 continue
@@ -66,7 +71,7 @@ class FailureChecker:
         awaits_logs = waited_ms < _LOG_WAIT_MS and not _reach_until(logs, failed_ms)
         if awaits_logs or (not is_ready and waited_ms < MAX_UNREAD_MS):
             return
-        request, accepted = self._watched.pop(step.sent.id)
+        request, outages = self._watched.pop(step.sent.id)
         cluster = Cluster(update.record)
         problems: tuple[FoundProblem, ...] = ()
         if not is_ready:
@@ -74,10 +79,10 @@ class FailureChecker:
         elif self._is_overtaken(step, update):
             state = RecheckState.SKIPPED
         else:
-            state, problems = repeat_checks(_find_remainder(request, goal, cluster), cluster, accepted)
-        vms = _list_vms(goal, cluster)
-        errors = _errors_between(logs, step.sent.time_ms - _LOG_MARGIN_MS, failed_ms + _LOG_MARGIN_MS)
-        logged = find_clues([error for error in errors if any(_is_about(error, vm) for vm in vms)])
+            state, problems = repeat_checks(_find_remainder(request, goal, cluster), cluster)
+        problems = (*outages.list_until(_find_last_cause_ms(step, update)), *problems)
+        span_ms = (step.sent.time_ms - _LOG_MARGIN_MS, failed_ms + _LOG_MARGIN_MS)
+        logged = _find_logged_clues(logs, _list_vms(goal, cluster), *span_ms)
         self._journal.record_check(FailureChecked(update.reading.time_ms, step.sent.id, state, problems, logged))
 
     def _list_logs(self, goal: StepGoal) -> list[LogExcerpt]:
@@ -95,6 +100,27 @@ class FailureChecker:
         return kind.evidence(goal, update.reading, update.configuration) is StepEvidence.REACHED
 
 
+def _find_last_cause_ms(step: ExecutedStep, update: Update) -> int:
+    """Return the last moment at which a poll can have seen what made a step fail."""
+    if step.answer is not None and step.answer.end is ScriptEnd.ERROR:
+        return step.answer.time_ms + SILENCE_MS  # The cluster needs a while to notice a failed node.
+    return (step.end or update.reading).time_ms
+
+
+def _find_logged_clues(
+    logs: Sequence[LogExcerpt], vms: Sequence[VirtualMachine], from_ms: int, until_ms: int
+) -> ErrorClues:
+    errors = list(_errors_between(logs, from_ms, until_ms))
+    own_errors = [(node, error) for node, error in errors if any(_is_about(error, vm) for vm in vms)]
+    own_events = [error for _, error in own_errors]
+    explaining = []
+    for own_node, failure in own_errors:
+        of_node = (error for node, error in errors if node == own_node)
+        same_second = (error for error in of_node if abs(error.time_ms - failure.time_ms) <= SAME_SECOND_MS)
+        explaining += select_explaining(failure, own_events, same_second)
+    return find_clues([*explaining, *own_events], vms[0] if len(vms) == 1 else None)
+
+
 def _find_remainder(request: Request, goal: StepGoal, cluster: Cluster) -> Request:
     """Return the request to check. Of an import or a copy whose VM exists, only the start can still be checked."""
     if goal.name and getattr(request, "then_start", False):
@@ -109,12 +135,12 @@ def _reach_until(logs: Sequence[LogExcerpt], time_ms: int) -> bool:
     return all(excerpt.until_ms - (excerpt.clock_ahead_ms or 0) >= time_ms for excerpt in newest.values())
 
 
-def _errors_between(logs: Sequence[LogExcerpt], from_ms: int, until_ms: int) -> Iterator[WindowsEvent]:
+def _errors_between(logs: Sequence[LogExcerpt], from_ms: int, until_ms: int) -> Iterator[tuple[str, WindowsEvent]]:
     for excerpt in logs:
         ahead_ms = excerpt.clock_ahead_ms or 0
         for event in excerpt.events:
             if event.level in _ERROR_LEVELS and from_ms <= event.time_ms - ahead_ms <= until_ms:
-                yield event
+                yield excerpt.node, event
 
 
 def _list_vms(goal: StepGoal, cluster: Cluster) -> list[VirtualMachine]:

@@ -472,9 +472,8 @@ class ChangeGate:
         if not answer.set_running_or_notify_cancel():
             return
         self._journal.begin(sent_steps)
-        accepted = () if proposal.forecast is None else proposal.forecast.problems
         for step in proposal.all_steps:
-            self._failure_checker.watch(step.id, step.request, accepted)
+            self._failure_checker.watch(step.id, step.request, last.record)
             self._sender.send(step, last.record, self._journal.listener_for(step.id))
         resolve_future(answer, proposal.id)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
@@ -12,13 +12,17 @@ from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
 from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.values.error_table import ERROR_TABLE
 from hvgui.exchange.recording.step_records import FoundProblem, RecheckState
-from hvgui.real_cluster.steps.explanation import ENDANGERS_DATA
+from hvgui.real_cluster.steps.explanation import DECISIVE, ENDANGERS_DATA
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for
+from hvgui.requests.checks.numa_checks import NUMA
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
+from hvgui.requests.checks.route_warnings import BAD_ROUTE
+from hvgui.requests.checks.vm_feature_warnings import MAY_NOT_RESUME
 from hvgui.requests.core.problems import BLIND_SPOT, Problem, Severity, leaves_answer_gray
 from hvgui.requests.core.request import Request
 from hvgui.requests.findings.request_warnings import warnings_on
 from hvgui.requests.findings.vm_files import damaged_chain
+from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, TurnOffVm
 
 _LEFTOVERS = frozenset({"name-taken", "id-taken", "file-exists", "folder-in-use", "place-taken"})
 """The guards have excluded these just before the command, so the half-done step has caused them by itself."""
@@ -26,39 +30,50 @@ _LOGGED_CAUSES = ("storage-errors", "file-system-errors", "node-removed")
 _FROM_LOGS = {kind for kind, check in CHECK_OF_KIND.items() if Topic.RECENT_ERRORS in check.needs}
 _ECHOES = {FAILED_WHEN_READ, "drain-failed", *_FROM_LOGS.difference(_LOGGED_CAUSES)}
 """The problems that only say that something has failed. A failure mustn't explain itself."""
-_FAULTS = {
+_CAN_FAIL_A_STEP = {
     *CHECK_OF_KIND,
     *(code for check in CHECK_OF_KIND.values() for code in check.told_as),
     *(code for row in ERROR_TABLE for code in row.confirmed_by),
+    *("little-room", "no-room-meanwhile", "memory-file-room", "merge-needs-room", "no-virtualisation"),
+    *("no-shutdown-service", "shutdown-service-off", "no-integration-components", "no-production"),
+    *("will-not-start", "node-too-small", "older-processor", "slow-storage", "network-down"),
+    *(MAY_NOT_RESUME, NUMA, BAD_ROUTE),
 }
-"""These count even if the user has accepted them. The other warnings of that time tell what a success does."""
+"""The warnings that can be the cause, even if the user has accepted them. The others tell what a success does."""
 _WITH_SAFE_REMEDY = {*CHECK_OF_KIND, "memory", "no-room", "no-switch", "not-possible-owner", "busy"}
 """Other remedies are meant for a lab, where a VM may well be turned off."""
 
 
-def repeat_checks(
-    request: Request, cluster: Cluster, accepted: Sequence[Problem]
-) -> tuple[RecheckState, tuple[FoundProblem, ...]]:
-    """Return how far the checks could be repeated, and what they find. `accepted` are the warnings before the step."""
+def repeat_checks(request: Request, cluster: Cluster) -> tuple[RecheckState, tuple[FoundProblem, ...]]:
+    """Return how far the checks could be repeated, and what they find, with the refusals first."""
     problems = [problem for problem in request.check(cluster) if problem.cause != BLIND_SPOT]
     if any(problem.code in _LEFTOVERS and problem.severity is Severity.BLOCKER for problem in problems):
         return RecheckState.SKIPPED, ()
+    of_next_start = _find_warnings_of_next_start(request, cluster)
+    problems = [problem for problem in problems if problem not in of_next_start]
     problems += (danger for danger in _find_dangers_to_data(request, cluster) if danger not in problems)
     state = RecheckState.UNREAD if any(map(leaves_answer_gray, problems)) else RecheckState.COMPLETE
-    accepted_codes = set(map(_codes_of, accepted))
-    new_problems = []
-    known_faults = []
+    found = []
     for problem in sorted(problems, key=lambda problem: problem.severity is not Severity.BLOCKER):
         codes = _codes_of(problem)
         if leaves_answer_gray(problem) or _ECHOES.intersection(codes):
             continue
+        if problem.severity is Severity.BLOCKER:
+            codes = (DECISIVE, *codes)
+        elif _CAN_FAIL_A_STEP.isdisjoint(codes):
+            continue
         remedy = problem.remedy if _WITH_SAFE_REMEDY.intersection(codes) else ""
-        found = FoundProblem((*codes, *_find_absences(cluster, problem)), problem.message, remedy)
-        if problem.severity is Severity.BLOCKER or codes not in accepted_codes:
-            new_problems.append(found)
-        elif _FAULTS.intersection(codes):
-            known_faults.append(found)
-    return state, (*new_problems, *known_faults)
+        found.append(FoundProblem((*codes, *_find_absences(cluster, problem)), problem.message, remedy))
+    return state, tuple(found)
+
+
+def _find_warnings_of_next_start(request: Request, cluster: Cluster) -> set[Problem]:
+    """A stop warns of what endangers the VM's next start, which can't have made the stop fail."""
+    if not isinstance(request, ShutDownVm | TurnOffVm | SaveVm):
+        return set()
+    effects = tuple(request.effects(cluster))
+    of_stop = (effect for effect in effects if effect.action is not RequestAction.START)
+    return set(warnings_on(cluster, effects)).difference(warnings_on(cluster, of_stop))
 
 
 def _find_dangers_to_data(request: Request, cluster: Cluster) -> list[Problem]:

@@ -144,6 +144,27 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         own_sentences = () if self.state is RealStepState.DONE else self._sentences()
         return " ".join(filter(None, (*own_sentences, *self._sentences_on_break())))
 
+    @property
+    def failure_paragraphs(self) -> list[str]:
+        """Return `why_failed` with the cause, the cure, Windows' words and the rest each in a paragraph of its own."""
+        explanation = self.explanation
+        if self.end is None or explanation is None:
+            return [self.why_failed]
+        paragraphs = (*self._explain(self.end, explanation), _joined(self._sentences_on_break()))
+        return list(filter(None, paragraphs))
+
+    def _explain(self, end: StepEnd, explanation: FailureExplanation) -> Iterator[str]:
+        yield _joined(explanation.describe_cause())
+        if cure := _joined(explanation.describe_cure()):
+            yield f"What to do: {cure}"
+        yield _joined((_describe_cause(end), explanation.error))
+        yield _joined((self._describe_leftovers(end), *explanation.describe_evidence()))
+
+    def _describe_leftovers(self, end: StepEnd) -> str:
+        if end.shows_result:
+            return "A poll shows the change all the same, so check whether it's complete."
+        return kind_of(self.sent.goal).leftovers if end.cause in _MAY_BE_HALF_DONE else ""
+
     def _sentences_on_break(self) -> Iterator[str]:
         if self.sequence_break is None or self.sent.place is None:
             return
@@ -164,10 +185,17 @@ class ExecutedStep(msgspec.Struct, frozen=True):
                 yield f"The steps before it are done too: {'; '.join(self.sent.place.earlier_titles)}."
             return
         yield from self._sentences_on_break()
+        yield self.vm_left
+
+    @property
+    def vm_left(self) -> str:
+        """Return the sentence on the state in which a broken sequence has left its VM, or else an empty text."""
+        broken = self.sequence_break
+        if broken is None or self.sent.place is None:
+            return ""
         if broken.vm_state is None:
-            yield f"{broken.vm_name or 'The VM'} was left in a state that isn't known."
-        else:
-            yield f"{broken.vm_name} was left {label(broken.vm_state)}."
+            return f"{broken.vm_name or 'The VM'} was left in a state that isn't known."
+        return f"{broken.vm_name} was left {label(broken.vm_state)}."
 
     def _sentences(self) -> Iterator[str]:
         kind = kind_of(self.sent.goal)
@@ -182,21 +210,15 @@ class ExecutedStep(msgspec.Struct, frozen=True):
             yield _answer_text(self.answer)
             yield _describe_cause(self.end)
             return
-        explanation = self.explanation
-        if explanation is not None:
-            yield from map(_as_one_line, explanation.describe_reason())
+        if (explanation := self.explanation) is not None:
+            yield from self._explain(self.end, explanation)
+            return
         yield _describe_cause(self.end)
         if self.state is RealStepState.DONE:
             yield kind.reminder
         if self.end.error and self.state is RealStepState.DONE:
             yield "PowerShell had reported:"
         yield _as_one_line(self.end.error)
-        if self.end.shows_result:
-            yield "A poll shows the change all the same, so check whether it's complete."
-        elif self.end.cause in _MAY_BE_HALF_DONE:
-            yield kind.leftovers
-        if explanation is not None:
-            yield from map(_as_one_line, explanation.describe_evidence())
 
     def _describe_wait(self) -> str:
         goal = self.sent.goal
@@ -224,6 +246,10 @@ def _describe_cause(end: StepEnd) -> str:
     if end.silent_nodes:
         return f"There is no answer from {list_names(end.silent_nodes)}. A later poll settles it."
     return _SENTENCES[end.cause]
+
+
+def _joined(sentences: Iterable[str]) -> str:
+    return _as_one_line(" ".join(sentences))
 
 
 def _as_one_line(error: str) -> str:

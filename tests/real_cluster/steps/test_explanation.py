@@ -1,4 +1,4 @@
-"""A failed step is explained by its repeated checks first, and then by Windows' codes."""
+"""A failed step is explained by what happened meanwhile, by its repeated checks, and then by Windows' codes."""
 
 import contextlib
 
@@ -7,9 +7,10 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, EndangeredJob
-from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vm_settings import DvdImage, MemorySettings
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.error_causes import ErrorClues
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.live_readings import LogReading
 from hvgui.exchange.recording.step_records import (
@@ -24,12 +25,15 @@ from hvgui.exchange.recording.step_records import (
     StepEnd,
     StepGoal,
 )
+from hvgui.exchange.runbook.import_guards import EXPORT_LOSS
 from hvgui.real_cluster.following.followed_incidents import FollowedIncidents
+from hvgui.real_cluster.steps.explanation import DECISIVE, MEANWHILE
 from hvgui.real_cluster.steps.repeated_checks import repeat_checks
 from hvgui.real_cluster.steps.step_list import ExecutedStep, carried_steps
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from tests.harness.engine.memory_labs import dynamic_guest, memory_record
@@ -74,6 +78,42 @@ def test_a_cause_is_only_likely_until_a_fact_confirms_it(kind, error, error_id, 
     assert error in step.result and error_id.replace(",", ", ") in step.result
 
 
+def with_problems(step, *problems):
+    return replace(step, check=replace(step.check, problems=problems))
+
+
+@pytest.mark.parametrize(
+    ("codes", "is_guessed"),
+    [((DECISIVE, "no-drive"), False), (("little-room",), True), ((MEANWHILE, DECISIVE), False), ((MEANWHILE,), True)],
+)
+def test_a_refusal_or_an_outage_drops_the_guess_and_a_warning_does_not(codes, is_guessed):
+    step = with_problems(failed_step("add disk", "Fehler (0x80070003)."), FoundProblem(codes, "Found.", "Mend."))
+    cause, cure, windows, rest = step.failure_paragraphs
+    assert ("Found." in cause, "likely" in cause, "ISO file" in cure) == (True, is_guessed, is_guessed)
+    assert cure.startswith("What to do: Mend.")
+    assert windows == "Windows reported an error. Fehler (0x80070003)."
+    assert "0x80070003" in rest
+    assert "unknown" not in rest
+
+
+def test_what_the_export_has_lost_is_the_first_cure():
+    loss = rf"{EXPORT_LOSS} it has lost \\fs\a.vhdx. Copy it back."
+    _, cure, windows, _ = failed_step("import", rf"C:\b.vhdx (0x80070005). {loss}").failure_paragraphs
+    assert cure.startswith(f"What to do: {loss} Check them with icacls")
+    assert loss not in windows
+
+
+@pytest.mark.parametrize(("error", "cause"), [(32782, "shutting-down"), (32781, "locked-guest")])
+def test_wmi_results_of_a_shutdown_have_causes(error, cause):
+    step = failed_step("shut down", "Nein.")
+    assert replace(step, answer=replace(step.answer, codes=(error,))).explanation.row.key == cause
+
+
+def test_event_that_can_carry_any_text_names_no_cause():
+    step = failed_step("live migrate", "Nein.")
+    assert replace(step, check=replace(step.check, logged=ErrorClues(events=(21501,)))).explanation.row is None
+
+
 def test_a_half_failed_checkpoint_silences_all_other_advice():
     step = failed_step("start", "(0xC0370029)", found=("memory", "checkpoint-failed"))
     assert "Mend checkpoint-failed" in step.result
@@ -87,7 +127,7 @@ def test_a_half_failed_checkpoint_silences_all_other_advice():
 def test_only_remedies_that_are_safe_in_production_are_passed_on(failed, code, keeps_remedy):
     cluster = Cluster(memory_record([replace(dynamic_guest(), possible_owners=(0,))]))
     (lab_remedy,) = (problem.remedy for problem in failed.check(cluster) if problem.code == code)
-    _, problems = repeat_checks(failed, cluster, ())
+    _, problems = repeat_checks(failed, cluster)
     (remedy,) = (problem.remedy for problem in problems if code in problem.codes)
     assert lab_remedy
     assert remedy == (lab_remedy if keeps_remedy else "")
@@ -122,6 +162,30 @@ def test_what_a_new_reading_shows_comes_first_and_is_recorded(carried, sender):
     assert step.result.index(problem.message) < step.result.index("confirms") < step.result.index("Fehler.")
     assert carried_steps(carried.session.past.steps()) == {step.sent.id: step}
     assert (len(sender.sent), carried.source.urgent_requests) == (1, 1)
+
+
+@pytest.mark.parametrize(("crashed", "is_blamed"), [(1, True), (2, False)])
+def test_the_crash_of_its_own_node_comes_before_the_checks_and_the_code(carried, sender, crashed, is_blamed):
+    vm = next(vm for vm in carried.cluster.vms.values() if vm.owner == 0 and vm.is_running)
+    step_id = carried.send(carried.prepare(LiveMigrate(vm.id, 1)))
+    carried.simulated.apply(CrashNode(crashed))
+    carried.read(12)
+    carried.simulated.apply(PowerOnNode(crashed))
+    carried.read(20, seconds=30)
+    sender.waiting[step_id](ScriptResult(ScriptEnd.ERROR, "Fehler (0x8007274D)."))
+    carried.settle()
+    carried.read(30)
+    result = carried.gate.steps[0].result
+    assert result.startswith(f"During the step, {carried.cluster.nodes[crashed].name} lost communication") is is_blamed
+    assert ("6600" in result) is not is_blamed
+
+
+def test_a_shutdown_is_not_blamed_on_what_endangers_the_next_start(carried):
+    record = carried.cluster.record()
+    vms = tuple(replace(vm, dvd=DvdImage("C:\\gone.iso", is_missing=True)) for vm in record.vms)
+    cluster = Cluster(replace(record, vms=vms))
+    assert "missing-iso" in {problem.cause for problem in ShutDownVm(1).check(cluster)}
+    assert repeat_checks(ShutDownVm(1), cluster)[1] == ()
 
 
 @pytest.mark.quick_cases("shut down")
@@ -159,7 +223,7 @@ def test_only_the_logged_errors_of_its_own_vm_and_time_explain_a_step(carried, s
 def test_a_refusal_does_not_hide_a_half_failed_checkpoint(carried):
     record = carried.cluster.record()
     vms = (replace(vm, protection=replace(vm.protection, failed_checkpoint_age_seconds=60.0)) for vm in record.vms)
-    _, problems = repeat_checks(StartVm(1), Cluster(replace(record, vms=tuple(vms))), ())
+    _, problems = repeat_checks(StartVm(1), Cluster(replace(record, vms=tuple(vms))))
     assert [problem.codes[-1] for problem in problems] == ["wrong-state", "checkpoint-failed"]
 
 

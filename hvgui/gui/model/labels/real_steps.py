@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
@@ -32,6 +33,16 @@ def step_state(step: ExecutedStep) -> tuple[str, Rating]:
 def step_text(step: ExecutedStep) -> str:
     """Return `Done: Start SQL01. A poll has confirmed it.`"""
     return f"{step_state(step)[0]}: {step.sent.title}. {step.result}"
+
+
+def step_brief(step: ExecutedStep) -> Brief:
+    """Return `step_text` as an answer. That of a failure has its cause, its cure and Windows' words apart."""
+    state, rating = step_state(step)
+    if step.explanation is None:
+        return Brief(step_text(step), rating)
+    first, *others = step.failure_paragraphs
+    remarks = tuple(Remark(NEUTRAL, paragraph) for paragraph in (*others, step.vm_left) if paragraph)
+    return Brief(f"{state}: {step.sent.title}.", rating, remarks, outcome=first)
 
 
 def step_in_progress(step: ExecutedStep) -> tuple[str, str]:

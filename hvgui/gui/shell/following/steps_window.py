@@ -12,7 +12,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.csv_files import write_csv
 from hvgui.gui.commands.step_failures import list_step_failures
-from hvgui.gui.model.labels.real_steps import step_state, step_text
+from hvgui.gui.model.labels.real_steps import step_brief, step_state
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
@@ -104,7 +104,7 @@ class StepsWindow(FormDialog):
             self.commands.setText(tr("Nothing."))
             self.powershell.show_commands(())
         else:
-            self.answer.show_sentence(step_text(step), step_state(step)[1])
+            self.answer.show_brief(step_brief(step))
             self.commands.setText(step.sent.commands)
             self.powershell.show_commands(step.sent.pasted or step.sent.commands)
         reason = "" if step is not None and step.is_open else tr("Select a step that hasn't been settled.")

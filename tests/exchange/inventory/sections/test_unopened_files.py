@@ -149,6 +149,6 @@ def test_missing_file_only_concerns_the_failure_of_its_own_node(tmp_path) -> Non
 )
 def test_only_an_absent_file_confirms_that_a_step_failed_for_lack_of_it(problem, causes, tmp_path) -> None:
     cluster = failing(tmp_path, {"errorId": "InvalidParameter", **problem})
-    _, problems = repeat_checks(DeleteSnapshot(0, 1), cluster, ())
+    _, problems = repeat_checks(DeleteSnapshot(0, 1), cluster)
     (codes,) = (found.codes for found in problems if "chain-broken" in found.codes)
     assert {row.key for row in ERROR_TABLE if row.is_confirmed_by(codes)} == causes
