@@ -292,11 +292,15 @@ class RecheckState(enum.Enum):
 
 
 class FoundProblem(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a check has found after a failure."""
+    """What a poll has seen during a failed step, or a check has found afterward."""
 
     codes: tuple[str, ...]
     message: str
     remedy: str = ""
+    is_outage: bool = False
+    """Whether the problem struck the step's nodes or storage while it ran."""
+    is_decisive: bool = False
+    """Whether the step can't work with this problem. False before version 5."""
 
 
 class FailureChecked(msgspec.Struct, frozen=True, omit_defaults=True, tag="checked"):

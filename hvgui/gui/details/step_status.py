@@ -50,5 +50,6 @@ def with_step_failures(bridge: Bridge, vm: VirtualMachine, status: Status | None
         job = status.job
         actions += [action for action in status.actions if action.command == SHOW_JOB]
     actions.append(StatusAction(tr("Dismiss"), DISMISS_FAILURE, ()))
-    failed = calm(first.headline, first.explanation, first.rating, tuple(actions), remarks[1:])
+    explanation = first.explanation.replace("\n", " ")
+    failed = calm(first.headline, explanation, first.rating, tuple(actions), remarks[1:])
     return replace(failed, job=job, failed_step_id=step_id)

@@ -37,10 +37,6 @@ UNEXPLAINED_CAUSES = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFE
 _MAX_PROBLEMS = 3
 ENDANGERS_DATA = frozenset({"checkpoint-failed", "chain-broken"})
 """With these findings, a move, a restart or a merge can lose data. Their advice replaces every other."""
-MEANWHILE = "meanwhile"
-"""Among the codes of a found problem: it happened while the step ran."""
-DECISIVE = "decisive"
-"""Among the codes of a found problem: the step can't work with it."""
 _CMDLET_ERROR_ID = re.compile(r"(?:HRESULT )?[\w.-]+,[\w.-]+", re.ASCII)
 _MESSAGE_IDS = re.compile(r"\(MessageId ([\d ]+)\)", re.ASCII)
 """The import's script adds this to the findings of Compare-VM."""
@@ -100,7 +96,7 @@ class FailureExplanation:
             row = None  # A query runs with the user's rights, and not with those of the VM.
         self.row = row or find_confirmed_cause(self._error_id.partition(",")[0], operation, self._problem_codes)
         self.problems = _choose_problems(self._check.problems, self.row)
-        self._is_explained = DECISIVE in self._problem_codes
+        self._is_explained = any(problem.is_decisive for problem in self._check.problems)
         if self._is_explained and self.row is not None and not self.row.is_confirmed_by(self._problem_codes):
             self.row = None
 
@@ -129,7 +125,7 @@ class FailureExplanation:
         row = self.row
         introduction = "A check afterward found: "
         for problem in self.problems:
-            if MEANWHILE in problem.codes:
+            if problem.is_outage:
                 yield problem.message
                 continue
             yield introduction + problem.message
@@ -180,9 +176,9 @@ def _choose_problems(problems: Sequence[FoundProblem], row: ErrorRow | None) -> 
 
     def weigh(problem: FoundProblem) -> tuple[bool, ...]:
         confirms = row is not None and row.is_confirmed_by(problem.codes)
-        return _endangers_data(problem), confirms, DECISIVE in problem.codes
+        return _endangers_data(problem), confirms, problem.is_decisive
 
     ranked = sorted(problems, key=weigh, reverse=True)
-    outages = [problem for problem in ranked if MEANWHILE in problem.codes]
-    checked = [problem for problem in ranked if MEANWHILE not in problem.codes]
+    outages = [problem for problem in ranked if problem.is_outage]
+    checked = [problem for problem in ranked if not problem.is_outage]
     return [*outages[:_MAX_PROBLEMS], *checked[:_MAX_PROBLEMS]]

@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.exchange.recording.events import Change, RecordedEvent, SeenChange
 from hvgui.exchange.recording.step_records import FoundProblem, StepGoal
-from hvgui.real_cluster.steps.explanation import DECISIVE, MEANWHILE
 from hvgui.requests.core.request import Request
 
 _OF_NODES = {
@@ -38,7 +37,7 @@ class OutageWatch:
     def list_until(self, time_ms: int) -> Iterator[FoundProblem]:
         """Yield what was seen up to a moment. A node is first isolated and then down, which is one outage."""
         in_time = [(seen, problem) for seen, problem in self._found if seen.time_ms <= time_ms]
-        in_time.sort(key=lambda found: DECISIVE in found[1].codes)
+        in_time.sort(key=lambda found: found[1].is_decisive)
         newest = {(seen.vm, seen.node, seen.volume): problem for seen, problem in in_time}
         yield from newest.values()
 
@@ -61,5 +60,4 @@ class OutageWatch:
 
 
 def _build_problem(what: str, cure: str, *, is_decisive: bool = True) -> FoundProblem:
-    codes = (MEANWHILE, DECISIVE) if is_decisive else (MEANWHILE,)
-    return FoundProblem(codes, f"During the step, {what}.", cure)
+    return FoundProblem((), f"During the step, {what}.", cure, is_outage=True, is_decisive=is_decisive)

@@ -12,7 +12,7 @@ from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
 from hvgui.cluster.rules.storage.file_users import real_path
 from hvgui.cluster.values.error_table import ERROR_TABLE
 from hvgui.exchange.recording.step_records import FoundProblem, RecheckState
-from hvgui.real_cluster.steps.explanation import DECISIVE, ENDANGERS_DATA
+from hvgui.real_cluster.steps.explanation import ENDANGERS_DATA
 from hvgui.real_cluster.steps.kinds.catalogue import kind_for
 from hvgui.requests.checks.numa_checks import NUMA
 from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
@@ -58,12 +58,12 @@ def repeat_checks(request: Request, cluster: Cluster) -> tuple[RecheckState, tup
         codes = _codes_of(problem)
         if leaves_answer_gray(problem) or _ECHOES.intersection(codes):
             continue
-        if problem.severity is Severity.BLOCKER:
-            codes = (DECISIVE, *codes)
-        elif _CAN_FAIL_A_STEP.isdisjoint(codes):
+        is_refusal = problem.severity is Severity.BLOCKER
+        if not is_refusal and _CAN_FAIL_A_STEP.isdisjoint(codes):
             continue
         remedy = problem.remedy if _WITH_SAFE_REMEDY.intersection(codes) else ""
-        found.append(FoundProblem((*codes, *_find_absences(cluster, problem)), problem.message, remedy))
+        codes += tuple(_find_absences(cluster, problem))
+        found.append(FoundProblem(codes, problem.message, remedy, is_decisive=is_refusal))
     return state, tuple(found)
 
 

@@ -1,6 +1,8 @@
 """A failed step is explained by what happened meanwhile, by its repeated checks, and then by Windows' codes."""
 
 import contextlib
+from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 from msgspec.structs import replace
@@ -27,10 +29,10 @@ from hvgui.exchange.recording.step_records import (
 )
 from hvgui.exchange.runbook.import_guards import EXPORT_LOSS
 from hvgui.real_cluster.following.followed_incidents import FollowedIncidents
-from hvgui.real_cluster.steps.explanation import DECISIVE, MEANWHILE
 from hvgui.real_cluster.steps.repeated_checks import repeat_checks
 from hvgui.real_cluster.steps.step_list import ExecutedStep, carried_steps
 from hvgui.real_cluster.steps.step_process import ScriptResult
+from hvgui.requests.core.problems import warning
 from hvgui.requests.failover.failover_policy import SetOwners
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
@@ -82,12 +84,11 @@ def with_problems(step, *problems):
     return replace(step, check=replace(step.check, problems=problems))
 
 
-@pytest.mark.parametrize(
-    ("codes", "is_guessed"),
-    [((DECISIVE, "no-drive"), False), (("little-room",), True), ((MEANWHILE, DECISIVE), False), ((MEANWHILE,), True)],
-)
-def test_a_refusal_or_an_outage_drops_the_guess_and_a_warning_does_not(codes, is_guessed):
-    step = with_problems(failed_step("add disk", "Fehler (0x80070003)."), FoundProblem(codes, "Found.", "Mend."))
+@pytest.mark.parametrize("is_outage", [False, True])
+@pytest.mark.parametrize("is_guessed", [False, True])
+def test_a_refusal_or_an_outage_drops_the_guess_and_a_warning_does_not(is_outage, is_guessed):
+    found = FoundProblem((), "Found.", "Mend.", is_outage, is_decisive=not is_guessed)
+    step = with_problems(failed_step("add disk", "Fehler (0x80070003)."), found)
     cause, cure, windows, rest = step.failure_paragraphs
     assert ("Found." in cause, "likely" in cause, "ISO file" in cure) == (True, is_guessed, is_guessed)
     assert cure.startswith("What to do: Mend.")
@@ -178,6 +179,15 @@ def test_the_crash_of_its_own_node_comes_before_the_checks_and_the_code(carried,
     result = carried.gate.steps[0].result
     assert result.startswith(f"During the step, {carried.cluster.nodes[crashed].name} lost communication") is is_blamed
     assert ("6600" in result) is not is_blamed
+
+
+def test_only_a_refusal_is_decisive_and_a_warning_of_too_little_memory_counts(carried):
+    (refusal,) = repeat_checks(StartVm(1), carried.cluster)[1]
+    assert refusal.is_decisive
+    warnings = (warning("gives-way", "It needs 8 GB."), warning("anti-affinity", "They share a node."))
+    checked = SimpleNamespace(check=lambda _: warnings)
+    with mock.patch("hvgui.real_cluster.steps.repeated_checks._find_dangers_to_data", return_value=[]):
+        assert repeat_checks(checked, carried.cluster)[1] == (FoundProblem(("gives-way",), "It needs 8 GB."),)
 
 
 def test_a_shutdown_is_not_blamed_on_what_endangers_the_next_start(carried):
