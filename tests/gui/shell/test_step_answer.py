@@ -9,6 +9,7 @@ from hvgui.cluster.results.time_range import format_time_range
 from hvgui.engine.saving.saved_world import snapshot
 from hvgui.gui.shell.following.step_answer import describe_proposal, verdict_afterward
 from hvgui.real_cluster.following.moment_lab import world_of_moment
+from hvgui.real_cluster.steps.difference.duration import add_durations
 from hvgui.real_cluster.steps.proposal import proposal_from_state
 from hvgui.requests.network.adapters import SetAdapter
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, TurnOffVm
@@ -60,7 +61,9 @@ def test_time_of_merges_is_the_sum_of_their_own_ranges(count):
     ranges = [part.forecast.snapshots.merge_range for part in proposal.every_step]
     low_seconds = sum(merge.low_seconds for merge in ranges)
     high_seconds = sum(merge.high_seconds for merge in ranges)
-    assert format_time_range(low_seconds, high_seconds) in _describe(proposal).spoken
+    _, time_range = add_durations([part.duration for part in proposal.every_step])
+    assert time_range.ends_seconds == pytest.approx((low_seconds, high_seconds))
+    assert format_time_range(0.0, high_seconds) in _describe(proposal).spoken
 
 
 @pytest.mark.parametrize("stop", [ShutDownVm(1), TurnOffVm(1)])

@@ -124,7 +124,7 @@ def test_copy_is_stacked_on_guests_and_other_jobs_up_to_the_limit(qtbot, furnish
     skip_to(qtbot, app, 10)
     guests, other_jobs, reads, writes = (curve.measured[1][-1] for curve in chart_of(dialog).curves)
     assert guests == pytest.approx(app.bridge.latest.lun_bytes_per_second.sum(), rel=0.05)
-    assert reads == writes == pytest.approx(other_jobs / 2)
+    assert reads == writes == pytest.approx(other_jobs), "both jobs write equally fast"
     (limit,) = dialog.graphs.graph.view.limits
     assert guests + other_jobs + reads + writes == pytest.approx(limit.value, rel=0.005)
     assert [figure.label for figure in dialog.answer.brief.figures][:2] == ["left to copy", "start (assumed)"]
@@ -169,14 +169,14 @@ def test_letters_and_waiting_of_an_imported_cluster_are_left_out(qtbot, furnishe
 def test_both_graphs_of_a_move_end_with_it_although_the_clock_skips(qtbot, furnished):
     app = furnished(sample("todays-business"))
     dialog = opened(qtbot, app, "vm.move-storage")
-    size_bytes = sum(disk.file_bytes for disk in vm_named(app).disks)
+    read_and_written_bytes = 2 * sum(disk.file_bytes for disk in vm_named(app).disks)
     times, rates = dialog.graph.chart.curves[-1].forecast
-    assert np.diff(times) @ rates[1:] == pytest.approx(size_bytes, rel=0.1)
+    assert np.diff(times) @ rates[1:] == pytest.approx(read_and_written_bytes, rel=0.1)
     send(qtbot, dialog)
-    skip_to(qtbot, app, 50)
+    skip_to(qtbot, app, 100)
     dialog.redraw()
     times, rates = dialog.graph.chart.curves[-1].measured
-    assert np.diff(times) @ rates[1:] == pytest.approx(size_bytes, rel=0.02)
+    assert np.diff(times) @ rates[1:] == pytest.approx(read_and_written_bytes, rel=0.02)
     times, latencies = chart_of(dialog, "wait").curves[0].measured
     assert times[latencies > 2 * latencies[-1]][-1] == in_seconds(dialog.job.times.ended_ns)
 

@@ -116,7 +116,7 @@ def test_copy_that_stays_off_gets_its_sid_with_a_later_start(qtbot, furnished):
     user = Importer(qtbot, furnished)
     user.dialog.form.then_start.value = False
     user.sends()
-    user.waits(120, DeleteVm(ORIGINAL.id))
+    user.waits(120, DeleteVm(ORIGINAL.id, delete_files=False))
     assert (user.pair.original.state, user.pair.copy.state, user.changes[2]) == ("Deleted", "Off", IdChange.COMING)
     user.waits(120, StartVm(1))
     assert user.changes[2] is IdChange.NEW
