@@ -144,7 +144,7 @@ class SequencePlace(msgspec.Struct, frozen=True, omit_defaults=True):
     earlier_titles: tuple[str, ...] = ()
     later_goals: tuple[StepGoal, ...] = ()
     awaits_heartbeat: bool = False
-    """Whether the next step stops another VM, and so waits for the heartbeat of the one that this step starts."""
+    """Whether the step's VM had a heartbeat before it was stopped, so that it's only back when that is."""
 
 
 class SentStep(msgspec.Struct, frozen=True, omit_defaults=True, tag="sent"):
@@ -271,6 +271,8 @@ class SequenceBreak(msgspec.Struct, frozen=True, omit_defaults=True, tag="break"
     vm_name: str = ""
     vm_state: VmState | None = None
     """The state in which the step's VM was left. None: no reading could tell."""
+    is_wanted: bool = False
+    """Whether the user has asked for the end between two VMs, so that nothing has gone wrong."""
 
 
 class FailureClosed(msgspec.Struct, frozen=True, tag="closed"):

@@ -8,20 +8,12 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
 from hvgui.gui.model.objects import Kind, Ref, exists
-from hvgui.requests.checks.needed_files import WRITES_TO_PARENT
-from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.core.problems import Problem, Severity, blockers
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.command import RequestOf
-
-
-def does_damage(problem: Problem) -> bool:
-    """Return whether a warning says that the request would harm something, or has failed on the real cluster."""
-    return problem.cause in CHECK_OF_KIND or problem.code in (WRITES_TO_PARENT, FAILED_WHEN_READ)
 
 
 class CommandPlan(msgspec.Struct, frozen=True):

@@ -49,8 +49,8 @@ def with_real_step(command: Command, *, title: str = "", takes_several: bool = F
 def _why_not_offered(command: Command, context: CommandContext, *, takes_several: bool) -> str:
     if len(context.chosen(command.on)) > 1 and not takes_several:
         return tr("hvgui carries this out one step at a time. Select one object.")
-    if withheld := _why_withheld(command, context):
-        return withheld
+    if why_not := _why_withheld(command, context) or _why_not_yet(command, context):
+        return why_not
     return "" if command.reason is None else command.reason(context)
 
 
@@ -59,6 +59,15 @@ def _why_withheld(command: Command, context: CommandContext) -> str:
     if gate is None or not gate.withheld or command.request is None:
         return ""
     return gate.why_withheld(tuple(requests_for(command.request, context.cluster, context.chosen(command.on))))
+
+
+def _why_not_yet(command: Command, context: CommandContext) -> str:
+    if context.bridge is None or command.request is None or not context.bridge.steps:
+        return ""
+    from hvgui.real_cluster.steps.unfinished_shutdown import why_not_turn_off  # noqa: PLC0415  not for labs
+
+    requests = requests_for(command.request, context.cluster, context.chosen(command.on)[:1])
+    return why_not_turn_off(requests, context.cluster, context.bridge.steps)
 
 
 def _objections(request_of: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:

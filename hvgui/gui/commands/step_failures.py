@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.exchange.recording.step_records import RealStepState
-from hvgui.gui.commands.planning import does_damage
 from hvgui.gui.model.labels.real_steps import step_state
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.allowed import objections
+from hvgui.real_cluster.steps.second_try import why_not_start
 from hvgui.real_cluster.steps.step_list import ExecutedStep
-from hvgui.requests.vms.lifecycle import StartVm
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -58,7 +55,7 @@ def _describe(step: ExecutedStep, bridge: Bridge) -> StepFailure:
     if vm is None:
         return StepFailure(step, headline, why_failed, rating)
     left = tr("{vm} was left {state}.", vm=vm.name, state=label(vm.state))
-    objection = _why_not_start(vm, bridge.cluster)
+    objection = why_not_start(vm, bridge.cluster)
     explanation = " ".join(filter(None, (objection, headline, why_failed)))
     is_busy = any(other.sent.goal.vm == step.sent.goal.vm for other in bridge.unended_steps())
     vm_to_start = None if objection or is_busy else vm
@@ -70,10 +67,3 @@ def _find_stopped_vm(step: ExecutedStep, bridge: Bridge) -> VirtualMachine | Non
         return None
     stopped_vms = (vm for vm in bridge.cluster.vms.values() if not vm.state.holds_memory)
     return next((vm for vm in stopped_vms if vm.guid.lower() == step.sent.goal.vm), None)
-
-
-def _why_not_start(vm: VirtualMachine, cluster: Cluster) -> str:
-    """Return the refusal of a start, or the finding that advises against it, or an empty text."""
-    start = StartVm(vm.id)
-    problems = (*objections(start, cluster), *filter(does_damage, start.check(cluster)))
-    return next(map(str, problems), "")

@@ -23,7 +23,7 @@ def real_step_status(bridge: Bridge, vm: VirtualMachine) -> Status | None:
         if step.sent.goal.vm != vm.guid.lower():
             continue
         _, rating = step_state(step)
-        title, text = step_in_progress(step)
+        title, text = step_in_progress(step, bridge.sequence_of(step))
         return Status(title, text, rating if rating.is_trouble else Rating.IN_PROGRESS)
     return None
 

@@ -79,7 +79,11 @@ class RealBackend(Backend):
         draft = self._job.draft
         self._wanted_draft = draft
         self._wanted = self._bridge.want_step(
-            draft.requests[0], draft.confirmation_text, companions=draft.requests[1:], job_verdict=job_verdict
+            draft.requests[0],
+            draft.confirmation_text,
+            companions=draft.requests[1:],
+            job_verdict=job_verdict,
+            selected_vms=self._job.vms,
         )
 
     def wait_until(self, time_ns: int) -> None:
@@ -291,7 +295,7 @@ def _status_of_several(steps: Sequence[ExecutedStep], cancellations: Sequence[Ex
 
 def _phase_of_sequence(last: ExecutedStep, part: JobPart) -> JobPhase:
     if last.state is RealStepState.DONE and last.sequence_break is not None:
-        return JobPhase.FAILED
+        return JobPhase.FAILED if last.has_broken_sequence else JobPhase.CANCELED
     if last.state is RealStepState.DONE and last.expects_next:
         return JobPhase.SENT if part.work is None else JobPhase.RUNNING
     return _phase_of_step(last, part)

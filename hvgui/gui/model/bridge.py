@@ -10,7 +10,7 @@ from __future__ import annotations
 import sys
 import weakref
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -22,6 +22,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import Changes, NetChanges
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.scheduling.sleeping_timer import SleepingTimer
 from hvgui.gui.model.scheduling.slices import Slices
 from hvgui.gui.model.shown_incidents import ShownIncidents
@@ -38,6 +39,7 @@ if TYPE_CHECKING:
     from hvgui.cluster.records.tasks import EndedTask
     from hvgui.lab.running.cluster_session import ClusterSession
     from hvgui.real_cluster.steps.gate import ChangeGate
+    from hvgui.real_cluster.steps.sequence import SequenceStatus
     from hvgui.real_cluster.steps.step_list import ExecutedStep
 
 TICK_MS = 33
@@ -95,6 +97,8 @@ class WantedStep(msgspec.Struct, frozen=True, eq=False):
     """More requests for the same confirmation."""
     job_verdict: Remark | None = None
     """What the dialog that asks for it has warned of. The confirmation's color is never better."""
+    selected_vms: frozenset[VmId] = frozenset()
+    """The VMs that this dialog is about, even if they need no change."""
 
 
 class Bridge(QObject):
@@ -134,9 +138,11 @@ class Bridge(QObject):
     experiment_opened = Signal()
     """Emitted when the user tries a migration under other conditions, which sends no request."""
     steps_changed = Signal()
-    """Emitted when `steps` or `takes_changes` has changed."""
+    """Emitted when `steps`, `sequences` or `takes_changes` has changed."""
     seen_changed = Signal(bool)
     """Emits whether anybody sees the window."""
+    sequences: tuple[SequenceStatus, ...] = ()
+    """The sequences of real steps that are running."""
 
     def __init__(self, session: ClusterSession, parent: QObject | None = None, gate: ChangeGate | None = None) -> None:
         """`gate`: that of a cluster that is followed as it runs."""
@@ -239,9 +245,10 @@ class Bridge(QObject):
         *,
         companions: tuple[Request, ...] = (),
         job_verdict: Remark | None = None,
+        selected_vms: Collection[VmId] = (),
     ) -> WantedStep:
         """Ask for the confirmation of a step on a followed cluster. This sends nothing."""
-        wanted = WantedStep(request, text, companions, job_verdict)
+        wanted = WantedStep(request, text, companions, job_verdict, frozenset(selected_vms))
         self.step_wanted.emit(wanted)
         return wanted
 
@@ -262,6 +269,10 @@ class Bridge(QObject):
 
         return unended_steps(self.steps)
 
+    def sequence_of(self, step: ExecutedStep) -> SequenceStatus | None:
+        """Return the running sequence that has a step. One from an earlier run of hvgui isn't running."""
+        return next((sequence for sequence in self.sequences if step.sent.id in sequence.step_ids), None)
+
     def dismiss_failure(self, step_id: str) -> None:
         """Stop showing the failure of a real step, without waiting for the next poll."""
         if self.gate is not None:
@@ -276,10 +287,11 @@ class Bridge(QObject):
         if gate is None:
             return
         has_other_permission = (gate.is_allowed, gate.may_lose) != (self.takes_changes, self.may_lose)
-        if has_other_permission or gate.steps is not self.steps:
+        if has_other_permission or gate.steps is not self.steps or gate.sequences != self.sequences:
             self.takes_changes = gate.is_allowed
             self.may_lose = gate.may_lose
             self.steps = gate.steps
+            self.sequences = gate.sequences
             self.steps_changed.emit()
 
     def start(self) -> None:

@@ -87,6 +87,7 @@ class SettingsWindow(SecondaryWindow):
         self.buttons = BottomRow(self)
         self.review = RequestReview(context, self.answer, self.buttons, self._requests, tr("Save"))
         self.review.shut_down_later = subject.shut_down_later
+        self.review.selected_vms = [ref.vm for ref in subject.refs if ref.kind is Kind.VM]
         self.review.summary = self._summary
         self.review.remarks = self._remarks
         self.review.describe_refusal = self._describe_refusal

@@ -7,9 +7,10 @@ from collections.abc import Iterator
 from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.lazy_dialogs import OpenMode, import_named, open_in_steps
-from hvgui.gui.commands.planning import Planning, does_damage, requests_for
+from hvgui.gui.commands.planning import Planning, requests_for
 from hvgui.gui.model.labels.consequences import stops_nodes
 from hvgui.requests.core.problems import is_unknown
+from hvgui.requests.findings.damage import does_damage
 
 
 def carry_out(command: Command, context: CommandContext, *, starts_clock: bool = False) -> Iterator[None]:

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.vms.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.planning import CommandPlan, Planning, does_damage
+from hvgui.gui.commands.planning import CommandPlan, Planning
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal, WantedStep
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.consequences import rated_consequences
@@ -32,6 +32,7 @@ from hvgui.requests.checks.memory_shortage import check_at
 from hvgui.requests.core.problems import Problem, is_unknown
 from hvgui.requests.core.request import Request
 from hvgui.requests.core.request_in_lab import requests_in_lab
+from hvgui.requests.findings.damage import does_damage
 from hvgui.requests.findings.unknowns import not_checked
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 from hvgui.requests.vms.memory_restart import after_shutdown
@@ -88,6 +89,8 @@ class RequestReview(QObject):
         """The answer, if it should forecast the requests."""
         self.shut_down_later: Collection[VmId] = ()
         """The running VMs of a followed cluster that may be shut down for the requests, and started again."""
+        self.selected_vms: Collection[VmId] = ()
+        """The VMs that the dialog is about, whether or not it has requests for them."""
         self.real_step: QPushButton | None = None
         """Only on a cluster that is followed as it runs."""
         self._wanted: WantedStep | None = None
@@ -331,7 +334,9 @@ class RequestReview(QObject):
         requests = self._real_requests()
         if self._context.bridge is not None and requests:
             verdict = self._answer.brief.leading_risk
-            self._wanted = self._context.bridge.want_step(requests[0], companions=requests[1:], job_verdict=verdict)
+            self._wanted = self._context.bridge.want_step(
+                requests[0], companions=requests[1:], job_verdict=verdict, selected_vms=self.selected_vms
+            )
 
     def _on_step_sent(self, wanted: WantedStep, _step_ids: tuple[str, ...]) -> None:
         if wanted is self._wanted:

@@ -12,6 +12,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.runbook.plan import RunbookStep, literals_and_comments
 from hvgui.real_cluster.steps.kinds.catalogue import changes_nothing, has_row, is_real_step, kind_for
 from hvgui.real_cluster.steps.kinds.kind import AS_RUNBOOK, only_as_runbook
+from hvgui.real_cluster.steps.own_vm import read_own_vm_id
 from hvgui.real_cluster.steps.script_commands import changing_commands, forcing_switches
 from hvgui.requests.checks.folder_checks import FOLDER_NOT_KNOWN
 from hvgui.requests.core.azure_arc import ARC_CODE
@@ -66,14 +67,23 @@ def split_into_steps(requests: Iterable[Request], cluster: Cluster) -> tuple[Req
     return _order_by_vm(steps)
 
 
-def _order_by_vm(steps: Sequence[Request]) -> tuple[Request, ...]:
-    stopped_vms = {step.vm for step in steps if isinstance(step, ShutDownVm)}
+def vm_id_of(request: Request) -> VmId | None:
+    """Return the VM that a request names."""
+    return getattr(request, "vm", None)
+
+
+def restarted_vms(steps: Sequence[Request]) -> list[VmId]:
+    """Return the VMs that these steps shut down and start again, in their order."""
     started_vms = {step.vm for step in steps if isinstance(step, StartVm)}
-    if stopped_vms.isdisjoint(started_vms):
+    return [step.vm for step in steps if isinstance(step, ShutDownVm) and step.vm in started_vms]
+
+
+def _order_by_vm(steps: Sequence[Request]) -> tuple[Request, ...]:
+    if not restarted_vms(steps):
         return tuple(steps)
     steps_by_vm: dict[VmId | None, list[Request]] = {}
     for step in steps:
-        steps_by_vm.setdefault(getattr(step, "vm", None), []).append(step)
+        steps_by_vm.setdefault(vm_id_of(step), []).append(step)
     return tuple(chain.from_iterable(steps_by_vm.values()))
 
 
@@ -114,8 +124,16 @@ def why_not_together(requests: Sequence[Request], cluster: Cluster) -> str:
         remedy = "Select fewer VMs." if is_sequence(requests) else "Select fewer VMs, or drain the node."
         return f"hvgui sends up to {MAX_STEPS_AT_ONCE} steps at a time. {remedy}"
     if is_sequence(requests):
-        return next(map(str, objections(requests[0], cluster)), "")
+        return _why_not_own_vm(requests, cluster) or next(map(str, objections(requests[0], cluster)), "")
     return _why_not_at_once(requests, cluster)
+
+
+def _why_not_own_vm(requests: Sequence[Request], cluster: Cluster) -> str:
+    own_id = read_own_vm_id()
+    for vm in map(cluster.vms.get, restarted_vms(requests)):
+        if own_id and vm is not None and vm.guid.lower() == own_id:
+            return f"hvgui runs in {vm.name}, so it couldn't start that VM again. Do this from another computer."
+    return ""
 
 
 def _why_not_at_once(requests: Sequence[Request], cluster: Cluster) -> str:

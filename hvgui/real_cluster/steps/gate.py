@@ -1,7 +1,7 @@
 """The only way by which a step reaches a real cluster.
 
 1. `allow`: the user types the cluster's name, once in a session. Steps that lose something need a second permission.
-2. `prepare`: the request is checked and forecast on a fresh reading. That gives a proposal for the user to confirm.
+2. `prepare`: its VMs are read again, and the request is checked and forecast. That gives a proposal to confirm.
 3. `send`: the checks are repeated on the newest reading. The step is written to the recording, and then sent once.
 4. In a sequence, each later step is checked and forecast again when the one before is done, and then sent likewise.
 """
@@ -9,7 +9,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from concurrent.futures import Future
 from functools import partial
 from typing import Any, NamedTuple, TypeVar
@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import (
     STOPPING_KINDS,
@@ -33,12 +34,14 @@ from hvgui.lab.messages.step_progress import StepProgress
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.real_cluster.steps.allowed import split_into_steps, why_not_together
+from hvgui.real_cluster.steps.boot_watch import BootWatch
 from hvgui.real_cluster.steps.cautions import earlier_step_warning, recall_failures, steps_in_the_way
 from hvgui.real_cluster.steps.failure_checker import FailureChecker
 from hvgui.real_cluster.steps.journal import StepJournal
 from hvgui.real_cluster.steps.kinds.catalogue import is_real_step, kind_for, kind_of
 from hvgui.real_cluster.steps.own_copies import warn_of_own_copies
 from hvgui.real_cluster.steps.permission import NOT_ALLOWED, Permission
+from hvgui.real_cluster.steps.preparation import Preparation
 from hvgui.real_cluster.steps.proposal import (
     StepProposal,
     proposal_from_state,
@@ -46,10 +49,12 @@ from hvgui.real_cluster.steps.proposal import (
     requests_in,
     with_live_facts,
 )
+from hvgui.real_cluster.steps.second_try import EarlierRestarts
 from hvgui.real_cluster.steps.senders import StepSender, signed_in_user
 from hvgui.real_cluster.steps.sequence import (
     MADE_READ_ONLY,
-    TURNED_OFF,
+    STOPPED_WAITING,
+    SequenceStatus,
     StepSequence,
     end_unfinished_sequences,
     find_unfinished_sequences,
@@ -61,6 +66,7 @@ from hvgui.real_cluster.steps.unfinished_shutdown import (
     find_interrupted_shutdown,
     rehearse_during_shutdown,
     warns_of_shutdown,
+    why_not_turn_off,
 )
 from hvgui.requests.core.request import Request
 
@@ -77,15 +83,6 @@ class _ProposalBasis(NamedTuple):
     cluster: Cluster
     values: Mapping[str, str]
     configuration: ClusterRecord
-
-
-class _ProposalQuery(NamedTuple):
-    """A pending call of `prepare` or `preview`, with the future for its proposal."""
-
-    requests: tuple[Request, ...]
-    values: Mapping[str, str]
-    answer: Future[StepProposal]
-    is_preview: bool
 
 
 class ChangeGate:
@@ -109,8 +106,8 @@ class ChangeGate:
         self._unanswered: set[Future[Any]] = set()
         self._journal = StepJournal(session, sender.find)
         self._failure_checker = FailureChecker(session, self._journal)
-        self._preparing: list[tuple[int, _ProposalQuery]] = []
-        """The queries that wait for the next reading, each with the time at which it was made."""
+        self._boots = BootWatch()
+        self._preparing: list[Preparation] = []
         self._newest: Future[StepProposal] | None = None
         self._unsent: _ProposalBasis | None = None
         """The newest proposal, which is the only one that can be sent."""
@@ -121,6 +118,11 @@ class ChangeGate:
     def steps(self) -> tuple[ExecutedStep, ...]:
         """Return all steps in the recording, the oldest first. It's a new tuple whenever one has changed."""
         return self._journal.steps
+
+    @property
+    def sequences(self) -> tuple[SequenceStatus, ...]:
+        """Return the sequences that this run of hvgui is carrying out."""
+        return tuple(sequence.status for sequence in self._sequences)
 
     def progress_of(self, step_id: str) -> StepProgress | None:
         """Return how far a step is with writing disks. None: it writes none, or an earlier run of hvgui has sent it."""
@@ -158,15 +160,30 @@ class ChangeGate:
         kinds = (kind_for(request).recorded_as for request in requests if is_real_step(request))
         return next((self.withheld[kind] for kind in kinds if kind in self.withheld), "")
 
-    def prepare(self, requested: Asked, values: Mapping[str, str] | None = None) -> Future[StepProposal]:
-        """Return a proposal from the next reading. `values` answer the step's questions. Nothing is sent."""
-        query = _ProposalQuery(requests_in(requested), dict(values or {}), Future(), is_preview=False)
+    def prepare(
+        self, requested: Asked, values: Mapping[str, str] | None = None, selected_vms: Collection[VmId] = ()
+    ) -> Future[StepProposal]:
+        """Return a proposal from a new reading. `values` answer the step's questions. Nothing is sent.
+
+        `selected_vms` may have VMs that need no change, but that an earlier try has left off.
+        """
+        query = Preparation(requests_in(requested), dict(values or {}), frozenset(selected_vms), is_preview=False)
         return self._post(query.answer, partial(self._prepare, query))
 
-    def preview(self, requested: Asked, values: Mapping[str, str] | None = None) -> Future[StepProposal]:
+    def preview(
+        self, requested: Asked, values: Mapping[str, str] | None = None, selected_vms: Collection[VmId] = ()
+    ) -> Future[StepProposal]:
         """Like `prepare`, but for a read-only cluster. A preview can never be sent, even if changes get allowed."""
-        query = _ProposalQuery(requests_in(requested), dict(values or {}), Future(), is_preview=True)
+        query = Preparation(requests_in(requested), dict(values or {}), frozenset(selected_vms), is_preview=True)
         return self._post(query.answer, partial(self._prepare, query))
+
+    def describe_wait(self, answer: Future[StepProposal]) -> str:
+        """Return a sentence on what a proposal waits for that `go_on` would skip, or an empty text."""
+        return next((query.awaited for query in self._preparing if query.answer is answer), "")
+
+    def go_on(self, answer: Future[StepProposal]) -> None:
+        """Make a proposal without waiting any longer. It then says what is missing."""
+        self._session.thread.post(partial(self._go_on, answer))
 
     def send(self, proposal: StepProposal) -> Future[str]:
         """Send all steps of a confirmed proposal, or none if its forecast no longer holds. Returns the first's ID."""
@@ -175,7 +192,17 @@ class ChangeGate:
 
     def stop_waiting(self, step_id: str) -> None:
         """Mark an open step as unknown, so that it no longer blocks others. Nothing is sent, and its script goes on."""
+        for sequence in self._sequences_with(step_id):
+            sequence.stop(STOPPED_WAITING)  # Also if the step has been settled just now.
         self._session.thread.post(partial(self._journal.stop_waiting, step_id))
+
+    def stop_after_vm(self, step_id: str) -> None:
+        """Let the sequence of a step finish the VM whose turn it is, and leave the others as they are."""
+        for sequence in self._sequences_with(step_id):
+            sequence.stop_after_vm()
+
+    def _sequences_with(self, step_id: str) -> list[StepSequence]:
+        return [sequence for sequence in self._sequences if step_id in sequence.step_ids]
 
     def dismiss_failure(self, step_id: str) -> Future[None]:
         """Record that the user no longer wants to be reminded of a step's failure. Nothing is sent."""
@@ -207,18 +234,17 @@ class ChangeGate:
         had_earlier_steps = self._journal.has_earlier_steps
         self._journal.on_update(update)
         self._failure_checker.on_update(update)
+        self._boots.on_update(update, self.steps)
         if not had_earlier_steps:
             self._unfinished_ids = find_unfinished_sequences(self._journal)
         self._unfinished_ids = end_unfinished_sequences(self._journal, self._unfinished_ids, update.reading)
         for sequence in self._sequences:
             sequence.on_update(update, self._send_next)
         self._sequences = [sequence for sequence in self._sequences if not sequence.is_over]
-        preparing, self._preparing = self._preparing, []
-        for asked_ms, query in preparing:
-            if update.reading.time_ms < asked_ms:
-                self._preparing.append((asked_ms, query))
-            elif not query.answer.cancelled():
-                _run_or_fail(query.answer, partial(self._forecast, query))
+        for query in self._preparing:
+            if update.reading.time_ms >= query.asked_ms and not query.answer.done():
+                _run_or_fail(query.answer, partial(self._forecast_if_ready, query))
+        self._preparing = [query for query in self._preparing if not query.answer.done()]
 
     # The guards
 
@@ -232,6 +258,8 @@ class ChangeGate:
             raise LabError(f"Nothing is sent while {status.cluster} doesn't answer. Wait until it's back.")
         cluster = Cluster(last.record)
         if why_not := why_not_together(requests, cluster) or self.why_withheld(split_into_steps(requests, cluster)):
+            raise LabError(why_not)
+        if why_not := why_not_turn_off(requests, cluster, self.steps):
             raise LabError(why_not)
         for request in split_into_steps(requests, cluster):
             self._require_settings_read(request, cluster)
@@ -273,9 +301,10 @@ class ChangeGate:
             return sys.maxsize
         return abs(now_ms - time_ms)
 
-    def _require_no_step_in_the_way(self, proposal: StepProposal, cluster: Cluster) -> None:
+    def _require_no_step_in_the_way(self, proposal: StepProposal, last: Update, cluster: Cluster) -> None:
         requests = [part.request for part in proposal.every_step]
-        if find_interrupted_shutdown(requests, cluster, self.steps) is not None and not warns_of_shutdown(proposal):
+        stopping_vm = find_interrupted_shutdown(requests, cluster, self.steps, last.reading)
+        if stopping_vm is not None and not warns_of_shutdown(proposal):
             raise _outdated_by("the VM has begun to shut down")
         for earlier in steps_in_the_way(requests, cluster, self.steps):
             title = earlier.sent.title
@@ -287,7 +316,7 @@ class ChangeGate:
 
     # Proposing
 
-    def _prepare(self, query: _ProposalQuery) -> None:
+    def _prepare(self, query: Preparation) -> None:
         self._unsent = None
         self._newest = query.answer
         last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
@@ -295,20 +324,41 @@ class ChangeGate:
             raise LabError("Nothing is sent while the past is shown. Select Now first.")
         now = self._session.follower.clock.moment(self._now_ms())
         requests = split_into_steps(query.requests, cluster)
-        query = query._replace(requests=tuple(kind_for(part).completed(part, cluster, now) for part in requests))
+        query.requests = tuple(kind_for(part).completed(part, cluster, now) for part in requests)
         if kind_for(requests[0]).is_forecast:
-            self._preparing.append((self._now_ms(), query))
+            query.begin_reading(self._session.live, cluster)
+            self._preparing.append(query)
         else:
             self._finish_proposal(query, last, cluster, proposal_without_forecast(query.requests, cluster))
 
-    def _forecast(self, query: _ProposalQuery) -> None:
+    def _go_on(self, answer: Future[StepProposal]) -> None:
+        for query in self._preparing:
+            if query.answer is answer and query.awaited:
+                _run_or_fail(answer, partial(self._forecast, query))
+
+    def _forecast_if_ready(self, query: Preparation) -> None:
         last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
+        unread = query.check_reading(self._session.live, cluster)
+        query.awaited = self._earlier_restarts(last, cluster).describe_wait(query.requests) or unread
+        if not query.awaited:
+            self._forecast(query)
+
+    def _forecast(self, query: Preparation) -> None:
+        self._preparing = [other for other in self._preparing if other is not query]
+        last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
+        requests = self._earlier_restarts(last, cluster).put_first(query.requests, query.concerned_vms)
+        if requests != query.requests:
+            self._checked_reading(requests, is_preview=query.is_preview)
         finish = partial(self._finish_proposal, query, last, cluster)
-        self._simulate(query.requests, cluster, query.values, query.answer, finish)
+        self._simulate(requests, last, cluster, query.values, query.answer, finish)
+
+    def _earlier_restarts(self, last: Update, cluster: Cluster) -> EarlierRestarts:
+        return EarlierRestarts(self.steps, cluster, last.reading, self._boots)
 
     def _simulate(
         self,
         requests: tuple[Request, ...],
+        last: Update,
         cluster: Cluster,
         values: Mapping[str, str],
         answer: Future[_T],
@@ -317,7 +367,7 @@ class ChangeGate:
         """Have a worker make a proposal from the last reading. What goes wrong ends up in `answer`."""
         drained_vms = dict(self._session.follower.drained_vms.by_node)
         work = partial(proposal_from_state, requested=requests, values=values, drained_vms=drained_vms)
-        if (vm := find_interrupted_shutdown(requests, cluster, self.steps)) is not None:
+        if (vm := find_interrupted_shutdown(requests, cluster, self.steps, last.reading)) is not None:
             work = partial(rehearse_during_shutdown, vm=vm, rehearse=work)
         calculation = self._session.calculate_on_present(work)
 
@@ -329,16 +379,19 @@ class ChangeGate:
 
         calculation.add_done_callback(lambda _: self._session.thread.post(on_calculated))
 
-    def _finish_proposal(self, query: _ProposalQuery, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
+    def _finish_proposal(self, query: Preparation, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
         """Answer a query with its finished proposal, and make that the one that can be sent, unless it's a preview."""
-        self._require_no_step_in_the_way(proposal, cluster)
+        self._require_no_step_in_the_way(proposal, last, cluster)
         if not query.is_preview:
             self._require_permission_for(proposal)
         kind_of(proposal.goal).goal_when_sent(proposal.goal, last.reading)  # It says now what sending would refuse.
         proposal = with_live_facts(proposal, cluster)
-        remarks = (*self._warnings(proposal, cluster), *proposal.step.remarks)
+        requests = [part.request for part in proposal.every_step]
+        overlaps = self._earlier_restarts(last, cluster).warn(requests, query.concerned_vms)
+        remarks = (*overlaps, *self._warnings(proposal, cluster), *proposal.step.remarks)
         failures = tuple(recall_failures((part.goal for part in proposal.every_step), self.steps))
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks), earlier_failures=failures)
+        proposal = replace(proposal, news=tuple(query.list_remarks(proposal, cluster)))
         if not query.is_preview and query.answer is self._newest and not query.answer.cancelled():
             self._unsent = _ProposalBasis(proposal, last.reading, cluster, query.values, last.configuration)
         resolve_future(query.answer, proposal)
@@ -350,8 +403,8 @@ class ChangeGate:
         running += [step for step in self.steps if self._has_begun_present_pause(step)]
         is_own = any(step.sent.user == self.user and kind.stops(proposal.goal, step.sent.goal) for step in running)
         yield from kind.interruptions(proposal.request, cluster, is_own=is_own)
-        if any(self._sequences_ended_by(proposal)):
-            yield "The steps that were to follow its shutdown won't be sent, and the VM stays off."
+        if any(step.expects_next and kind.stops(proposal.goal, step.sent.goal) for step in self.steps if step.is_open):
+            yield "If this works, the steps that were to follow its shutdown won't be sent, and the VM stays off."
         yield from warn_of_own_copies(proposal, cluster, self.steps, self._session.past)
         for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
             yield earlier_step_warning(earlier)
@@ -381,7 +434,7 @@ class ChangeGate:
 
         if change:
             requests = tuple(part.request for part in proposal.every_step)
-            self._simulate(requests, cluster, basis.values, answer, send_if_harmless)
+            self._simulate(requests, last, cluster, basis.values, answer, send_if_harmless)
         else:
             self._send_confirmed(proposal, last, answer)
 
@@ -403,30 +456,21 @@ class ChangeGate:
         if last.configuration is not basis.configuration and kind_of(basis.proposal.goal).is_forecast:
             # Any setting may matter, such as a new rule on another VM.
             other_change = other_change or "other settings have been read"
-        self._require_no_step_in_the_way(basis.proposal, cluster)
+        self._require_no_step_in_the_way(basis.proposal, last, cluster)
         return last, cluster, other_change
 
     def _send_confirmed(self, proposal: StepProposal, last: Update, answer: Future[str]) -> None:
         if not proposal.followers:
             self._send(proposal, last, answer)
-            for ended in self._sequences_ended_by(proposal):
-                ended.stop(TURNED_OFF)
             return
         # It's listed first, so that a `forbid` on another thread can't fall between the check and the listing.
-        sequence = StepSequence(self._journal, proposal, last)
+        sequence = StepSequence(self._journal, self._boots, proposal, last)
         self._sequences.append(sequence)
         try:
             self._send_in_sequence(sequence, proposal, last, answer)
         finally:
             if not self._journal.has_step(proposal.id):
                 self._sequences.remove(sequence)
-
-    def _sequences_ended_by(self, proposal: StepProposal) -> Iterator[StepSequence]:
-        """After Turn off, a guest may need attention before it's changed and started."""
-        for sequence in self._sequences:
-            last = sequence.last_step
-            if last.expects_next and kind_of(proposal.goal).stops(proposal.goal, last.sent.goal):
-                yield sequence
 
     def _send_next(self, sequence: StepSequence) -> Future[str]:
         answer: Future[str] = Future()
@@ -444,6 +488,9 @@ class ChangeGate:
             raise LabError(f"No further VM was stopped, because {trouble} since you confirmed the steps.")
 
         def send_if_same(forecast: StepProposal) -> None:
+            if not sequence.is_next_due(self._session.follower.last or last):
+                resolve_future(answer, "")  # A later reading decides whether it's checked again.
+                return
             fresh = replace(with_live_facts(forecast, cluster), id=steps[0].id)
             if why_not := sequence.why_stopped or why_not_as_confirmed(fresh, sequence, cluster):
                 raise LabError(why_not)
@@ -454,7 +501,7 @@ class ChangeGate:
             newest, _, _ = self._recheck(_ProposalBasis(fresh, last.reading, cluster, {}, last.configuration))
             self._send_in_sequence(sequence, fresh, newest, answer)
 
-        self._simulate(requests, cluster, {}, answer, send_if_same)
+        self._simulate(requests, last, cluster, {}, answer, send_if_same)
 
     def _send_in_sequence(self, sequence: StepSequence, step: StepProposal, last: Update, answer: Future[str]) -> None:
         try:

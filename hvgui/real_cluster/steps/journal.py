@@ -13,6 +13,7 @@ from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.exchange.recording.step_records import (
     FailureChecked,
     FailureClosed,
+    RealStepKind,
     RealStepState,
     RecheckState,
     ScriptEnd,
@@ -91,11 +92,11 @@ class StepJournal:
         """Return a step that was sent."""
         return self._by_id[step_id]
 
-    def break_sequence(self, step_id: str, reason: str, reading: LightReading) -> None:
+    def break_sequence(self, step_id: str, reason: str, reading: LightReading, *, is_wanted: bool = False) -> None:
         """Record that nothing follows a step, and in which state a reading shows its VM."""
         goal = self._by_id[step_id].sent.goal
         seen = GoalInReading(goal, reading, self._session.follower.configuration)
-        broken = SequenceBreak(self._next_time_ms(step_id), step_id, reason)
+        broken = SequenceBreak(self._next_time_ms(step_id), step_id, reason, is_wanted=is_wanted)
         if seen.vm is not None:
             state = seen.vm.state if seen.is_answered else None
             broken = replace(broken, vm_name=seen.vm.name or "The VM", vm_state=state)
@@ -179,7 +180,8 @@ class StepJournal:
             if step.stopwatch is not None:
                 step.stopwatch.on_reading(update.reading, open_steps)
             self._note_circumstances(step, update)
-            self._judge(step, update)
+            if not self._awaits_turn_off(step):
+                self._judge(step, update)
         for fixed in find_fixed_failures(self.steps, update):
             self.close_failure(fixed.sent.id)
         self.progress.on_reading(update.reading, self._open)
@@ -217,9 +219,12 @@ class StepJournal:
         """Return when the newest reading of the settings of a step's VM began."""
         return self._session.follower.read_vm_ms(self._present_node(goal), goal.vm, goal.name.strip())
 
-    def ask_for_settings(self, goal: StepGoal) -> None:
-        """Have the settings of a step's VM read soon."""
-        self._session.live.read_vm(self._present_node(goal), goal.vm, goal.name.strip())
+    def ask_for_settings(self, goal: StepGoal, *, with_node: bool = False) -> None:
+        """Have the settings of a step's VM read soon. Those of its node only come with a full reading."""
+        if with_node:
+            self._session.live.source.read_fully(is_urgent=True)
+        else:
+            self._session.live.read_vm(self._present_node(goal), goal.vm, goal.name.strip())
 
     def _present_node(self, goal: StepGoal) -> str:
         # The VM may have moved since its step was sent.
@@ -228,12 +233,21 @@ class StepJournal:
             return goal.node
         return next((vm.node for vm in last.reading.vms if vm.id == goal.vm), goal.node)
 
+    def _list_stopping_steps(self, sent: SentStep) -> list[ExecutedStep]:
+        """Return the later steps that were meant to end the work of this one."""
+        later = takewhile(lambda other: other.sent is not sent, reversed(self.steps))
+        return [other for other in later if kind_of(other.sent.goal).stops(other.sent.goal, sent.goal)]
+
+    def _awaits_turn_off(self, step: OpenStep) -> bool:
+        """Only the script of Turn off can tell whether the guest has finished by itself."""
+        stopping = self._list_stopping_steps(step.sent)
+        turn_offs = (other for other in stopping if other.sent.goal.kind is RealStepKind.TURN_OFF)
+        return any(other.end is None and other.answer is None for other in turn_offs)
+
     def _note_circumstances(self, step: OpenStep, update: Update) -> None:
         sent = step.sent
         vm = sent.goal.vm
-        later = takewhile(lambda other: other.sent is not sent, reversed(self.steps))
-        later_goals = (other.sent.goal for other in later if other.state is not RealStepState.FAILED)
-        step.is_canceled = any(kind_of(goal).stops(goal, sent.goal) for goal in later_goals)
+        step.is_canceled = not all(map(_has_missed, self._list_stopping_steps(sent)))
         if not vm:
             return
         changes = (seen for seen in update.happenings if isinstance(seen, SeenChange))
@@ -264,3 +278,10 @@ class StepJournal:
         step.result = ScriptResult(known.answer.end, known.answer.error, known.answer.output)
         if known.answer.end is ScriptEnd.REFUSED:
             self._end(step, StepCause.NOT_SENT)
+
+
+def _has_missed(stopping: ExecutedStep) -> bool:
+    """Return whether a step that was meant to end another is known not to have done that."""
+    is_refused = stopping.answer is not None and stopping.answer.end is ScriptEnd.ERROR
+    is_turn_off = stopping.sent.goal.kind is RealStepKind.TURN_OFF
+    return stopping.state is RealStepState.FAILED or (is_turn_off and is_refused)

@@ -92,6 +92,8 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     """The rows that `differences` would have without its `followers`."""
     earlier_failures: tuple[Remark, ...] = ()
     """The remarks on those of its steps whose last attempt has failed."""
+    news: tuple[Remark, ...] = ()
+    """The remarks on what its preparation has found or added, and on settings that weren't read again for it."""
 
     @property
     def every_step(self) -> tuple[StepProposal, ...]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS, ScriptEnd, SentStep, StepCause
+from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS, RealStepKind, ScriptEnd, SentStep, StepCause
 from hvgui.real_cluster.steps.evidence import StepEvidence
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS, ScriptResult
@@ -67,6 +67,8 @@ class OpenStep:
     def cause_after(self, evidence: StepEvidence, read_ms: int, settings_read_ms: int) -> StepCause | None:
         """Note what a reading shows, and return how the step has ended, or None if there is nothing new to record."""
         self.unread_since_ms = None
+        if evidence is StepEvidence.IN_PROGRESS and self._is_refused_turn_off:
+            evidence = StepEvidence.NOT_REACHED  # What keeps the VM busy is the guest's own shutdown.
         if evidence in (StepEvidence.NO_ANSWER, StepEvidence.IN_PROGRESS):
             self.quiet_from_ms = read_ms
         if evidence is StepEvidence.NO_ANSWER:
@@ -112,6 +114,11 @@ class OpenStep:
         if self.is_canceled and is_quiet and has_stopped and not self.has_vm_failed:
             return StepCause.CANCELED
         return None
+
+    @property
+    def _is_refused_turn_off(self) -> bool:
+        has_error = self.result is not None and self.result.end is ScriptEnd.ERROR
+        return has_error and self.sent.goal.kind is RealStepKind.TURN_OFF
 
     @property
     def _is_turned_off(self) -> bool:

@@ -30,7 +30,6 @@ from hvgui.real_cluster.steps.explanation import FailureExplanation
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.requests.core.console import as_one_statement
 
-AWAITS_HEARTBEAT = "It waits until the restarted VM has a heartbeat again."
 _SETTLED_LATER = "A later poll settles it. That can take several minutes, because its command may still arrive."
 _SENTENCES = {
     StepCause.CONFIRMED: "A poll has confirmed it.",
@@ -91,6 +90,11 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         return self.sent.place is not None and bool(self.sent.place.later_titles) and self.sequence_break is None
 
     @property
+    def has_broken_sequence(self) -> bool:
+        """Return whether the step's sequence has ended early, and not because the user has asked for that."""
+        return self.sequence_break is not None and not self.sequence_break.is_wanted
+
+    @property
     def offers_start(self) -> bool:
         """Return whether hvgui has told the step's VM to stop, and has then failed to finish its work on it."""
         sent = self.sent
@@ -115,7 +119,7 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         if not self.sent.keeps_failure:
             return self.offers_start
         if self.sent.place is not None:
-            return self.sequence_break is not None
+            return self.has_broken_sequence
         return self.end.cause not in (StepCause.CONFIRMED, StepCause.CANCELED, StepCause.STOPPED_WAITING)
 
     @property
@@ -179,8 +183,6 @@ class ExecutedStep(msgspec.Struct, frozen=True):
         if broken is None:
             if self.expects_next and self.state in (RealStepState.RUNNING, RealStepState.DONE):
                 yield f"Next step: {self.sent.place.later_titles[0]}."
-                if self.sent.place.awaits_heartbeat:
-                    yield AWAITS_HEARTBEAT
             elif self.state is RealStepState.DONE and self.sent.place.earlier_titles:
                 yield f"The steps before it are done too: {'; '.join(self.sent.place.earlier_titles)}."
             return
@@ -191,7 +193,7 @@ class ExecutedStep(msgspec.Struct, frozen=True):
     def vm_left(self) -> str:
         """Return the sentence on the state in which a broken sequence has left its VM, or else an empty text."""
         broken = self.sequence_break
-        if broken is None or self.sent.place is None:
+        if broken is None or broken.is_wanted or self.sent.place is None:
             return ""
         if broken.vm_state is None:
             return f"{broken.vm_name or 'The VM'} was left in a state that isn't known."

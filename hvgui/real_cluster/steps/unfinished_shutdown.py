@@ -1,4 +1,4 @@
-"""Rehearses Turn off for a VM whose guest is still shutting down. The simulation of a reading lacks that work."""
+"""Turn off for a VM whose guest is still shutting down: when it's offered, and how it's rehearsed."""
 
 from __future__ import annotations
 
@@ -11,37 +11,63 @@ from hvgui.engine import run
 from hvgui.engine.procedures.vms import lifecycle
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent
-from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS
+from hvgui.exchange.recording.live_readings import LightReading
+from hvgui.exchange.recording.step_records import SHUTDOWN_KINDS, StepCause
 from hvgui.lab.workers.process_pool import ProgressCallback
 from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.settling import TOO_LATE_MS
 from hvgui.real_cluster.steps.step_list import ExecutedStep
+from hvgui.real_cluster.steps.vm_facts import start_time_ms
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import INTERRUPTS_SHUTDOWN, TurnOffVm, is_shutting_down
 
 
+def why_not_turn_off(requests: Iterable[Request], cluster: Cluster, steps: Sequence[ExecutedStep]) -> str:
+    """Return that a VM isn't turned off while hvgui still expects its shutdown to succeed, or an empty text."""
+    for vm in _list_turned_off_vms(requests, cluster):
+        if any(step.is_open and not step.has_unsettled_error for step in _list_shutdowns(vm, steps)):
+            waits = f"hvgui still waits for {vm.name} to shut down, and Hyper-V can refuse Turn off meanwhile."
+            return f"{waits} If it hangs, select Stop waiting in Steps carried out."
+    return ""
+
+
+def may_still_shut_down(step: ExecutedStep, reading: LightReading) -> bool:
+    """Return whether a step has asked a guest to shut down, which may yet do so. Its VM may show as running."""
+    if step.sent.goal.kind not in SHUTDOWN_KINDS:
+        return False
+    if step.end is None or step.is_open:
+        return True
+    if step.end.cause in (StepCause.CONFIRMED, StepCause.CANCELED, StepCause.NOT_SENT):
+        return False
+    has_started_since = (start_time_ms(step.sent.goal.vm, reading) or 0) > step.sent.time_ms
+    is_recent = reading.time_ms - step.end.time_ms <= TOO_LATE_MS
+    return not has_started_since and (is_recent or step.is_abandoned)
+
+
 def find_interrupted_shutdown(
-    requests: Iterable[Request], cluster: Cluster, steps: Sequence[ExecutedStep]
+    requests: Iterable[Request], cluster: Cluster, steps: Sequence[ExecutedStep], reading: LightReading
 ) -> VmId | None:
     """Return the VM that one of these requests turns off while its guest shuts down."""
-    for request in requests:
-        if isinstance(request, TurnOffVm) and request.vm in cluster.vms:
-            vm = cluster.vms[request.vm]
-            if is_shutting_down(cluster, vm) or _has_unsettled_shutdown(vm, steps):
-                return vm.id
+    for vm in _list_turned_off_vms(requests, cluster):
+        is_asked = any(may_still_shut_down(step, reading) for step in _list_shutdowns(vm, steps))
+        if is_shutting_down(cluster, vm) or (is_asked and vm.state is VmState.RUNNING):
+            return vm.id
     return None
 
 
-def _has_unsettled_shutdown(vm: VirtualMachine, steps: Iterable[ExecutedStep]) -> bool:
-    """A reading may show a VM as running until its guest has finished."""
-    goals = (step.sent.goal for step in steps if step.is_open or step.is_abandoned)
-    is_asked = any(goal.kind in SHUTDOWN_KINDS and goal.vm == vm.guid.lower() for goal in goals)
-    return is_asked and vm.state is VmState.RUNNING
+def _list_turned_off_vms(requests: Iterable[Request], cluster: Cluster) -> list[VirtualMachine]:
+    vms = (request.vm for request in requests if isinstance(request, TurnOffVm))
+    return [cluster.vms[vm] for vm in vms if vm in cluster.vms]
+
+
+def _list_shutdowns(vm: VirtualMachine, steps: Iterable[ExecutedStep]) -> list[ExecutedStep]:
+    return [step for step in steps if step.sent.goal.kind in SHUTDOWN_KINDS and step.sent.goal.vm == vm.guid.lower()]
 
 
 def rehearse_during_shutdown(
     data: bytes, on_progress: ProgressCallback, vm: VmId, rehearse: Callable[[bytes, ProgressCallback], StepProposal]
 ) -> StepProposal:
-    """Make a proposal from a saved state, after the guest of a VM has begun to shut down there."""
+    """Make a proposal from a saved state, after a guest has begun to shut down there. A reading lacks that work."""
     world = saved_world.restore(data)
     lifecycle.shut_down(world, vm)
     run.advance_to(world, world.now_ns, Silent())

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from hvgui.gui.commands.planning import does_damage
+from hvgui.requests.findings.damage import does_damage
 from tests.harness.inventories.read_in_full import full_inventory, imported, vm_in
 
 

@@ -103,9 +103,9 @@ class CarriedCluster:
             self.source.read(seconds)
             self.session.work()
 
-    def prepare(self, request, values=VALUES):
+    def prepare(self, request, values=VALUES, selected_vms=()):
         """Return the proposal, or raise the reason."""
-        answer = self.gate.prepare(request, values)
+        answer = self.gate.prepare(request, values, selected_vms)
         self.session.work()
         if not answer.done():
             self.read(seconds=1)

@@ -371,7 +371,7 @@ def test_a_script_alone_makes_nothing_done(connect, end, first, last, full_readi
     carried.session.work()
     assert (carried.gate.steps[0].end and carried.gate.steps[0].end.cause) is first
     carried.read(10, 30)
-    assert (carried.gate.steps[0].end.cause, carried.source.full_readings) == (last, 1 + full_readings)
+    assert (carried.gate.steps[0].end.cause, carried.source.full_readings) == (last, 2 + full_readings)
     assert carried.prepare(TakeSnapshot(1, CHECKPOINT_NAME)).goal.facts[0].part == CHECKPOINT_NAME
 
 
@@ -388,7 +388,7 @@ def test_a_step_that_waits_for_the_settings_says_so_and_asks_for_them(connect, r
     carried.session.work()
     carried.read()
     (step,) = carried.gate.steps
-    assert (step.state, carried.source.urgent_requests) == (RealStepState.RUNNING, 1)
+    assert (step.state, carried.source.urgent_requests) == (RealStepState.RUNNING, 2)
     assert step.has_unsettled_error is bool(result.error)
     assert step.result.startswith(f"{said} It waits until the VM's settings")
     with pytest.raises(LabError, match=r"isn't settled yet: .* waits until the VM's settings"):
@@ -450,8 +450,8 @@ def test_nothing_is_proposed_before_the_nodes_of_a_step_have_been_read(carried, 
 
 def test_a_finished_step_asks_for_its_vm_alone_wherever_that_is(connect, monkeypatch):
     carried, asked = connect(sender := Held()), []
-    monkeypatch.setattr(carried.session.live, "read_vm", lambda node, vm, _name: asked.append((node, vm)))
     proposal = proposed(carried, "memory")
+    monkeypatch.setattr(carried.session.live, "read_vm", lambda node, vm, _name: asked.append((node, vm)))
     carried.send(proposal)
     carried.simulated.apply(LiveMigrate(1, 1))
     carried.read(10, 10)

@@ -6,14 +6,16 @@ import random
 import pytest
 from msgspec.structs import replace
 
+from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.recording.step_records import RealStepState, ScriptEnd
+from hvgui.exchange.recording.step_records import RealStepKind, RealStepState, ScriptEnd
 from hvgui.real_cluster.practice.practice import SimulatedCluster
-from hvgui.real_cluster.steps.allowed import objections, shut_down_and_change
+from hvgui.real_cluster.steps.allowed import objections, restarted_vms, shut_down_and_change
 from hvgui.real_cluster.steps.senders import translate_request
 from hvgui.real_cluster.steps.step_list import unended_steps
 from hvgui.real_cluster.steps.step_process import ScriptResult
@@ -29,8 +31,27 @@ from tests.harness.real_cluster.confirmed_changes import assert_all_changes_were
 from tests.harness.real_cluster.scripted_cluster import small_record
 from tests.harness.real_cluster.stepped_source import SteppedSource
 
-SEEDS = range(60 if os.environ.get("HVGUI_TEST_LONG") else 6)
-INTERRUPTIONS = ("error", "read only", "disconnection", "restart", "silent node", "stop waiting")
+SEEDS = range(80 if os.environ.get("HVGUI_TEST_LONG") else 8)
+FINAL_INTERRUPTIONS = ("read only", "disconnection", "restart", "stop waiting")
+"""A sequence sends nothing after these."""
+INTERRUPTIONS = (*FINAL_INTERRUPTIONS, "error", "silent node", "silent own node", "stop after this VM")
+BEFORE_SECOND_TRY = ("nothing", "nothing", "start", "dismiss", "select fewer")
+
+
+class PoweredCluster(SimulatedCluster):
+    """As on Hyper-V, a VM is read as running as soon as it has power. Some guests never have a heartbeat."""
+
+    without_heartbeat = frozenset()
+
+    def light_reading(self):
+        reading = super().light_reading()
+        jobs = tuple(job for job in reading.jobs if job.kind is not TaskKind.START)
+        return replace(reading, vms=tuple(map(self._as_read, reading.vms)), jobs=jobs)
+
+    def _as_read(self, vm):
+        if vm.state is VmState.STARTING:
+            vm = replace(vm, state=VmState.RUNNING, heartbeat=GuestHeartbeat.NO_CONTACT)
+        return replace(vm, heartbeat=None) if vm.id in self.without_heartbeat else vm
 
 
 def make_cluster(chance):
@@ -38,7 +59,7 @@ def make_cluster(chance):
     record = small_record()
     vms = [replace(vm, id=number, state=VmState.OFF, assigned_bytes=0) for number, vm in enumerate(record.vms[::3])]
     vms[-1] = replace(vms[-1], automatic_checkpoints=True)
-    simulated = SimulatedCluster(replace(record, vms=tuple(vms)))
+    simulated = PoweredCluster(replace(record, vms=tuple(vms)))
     cluster = simulated.world.cluster
 
     def carry_out(request):
@@ -52,6 +73,7 @@ def make_cluster(chance):
             carry_out(ApplySnapshot(vm.id, chance.choice(cluster.vms[vm.id].snapshots).id))
     for vm in vms:
         carry_out(StartVm(vm.id))
+    simulated.without_heartbeat = {vm.guid.lower() for vm in vms if chance.random() < 0.3}
     return simulated
 
 
@@ -90,6 +112,10 @@ class Play:
         self.simulated = make_cluster(self.chance)
         self.recording = recording
         self.is_denied = False
+        self.sent_ids = set()
+        self.meant_to_run = set()
+        self.named_vms = set()
+        """The VMs of which the last confirmation has said that they may be unavailable."""
         self.connect()
 
     def connect(self):
@@ -106,9 +132,13 @@ class Play:
     # As the sender
 
     def send(self, proposal, record, on_result):
+        assert proposal.id not in self.sent_ids
+        self.sent_ids.add(proposal.id)
         if self.is_denied:
             on_result(ScriptResult(ScriptEnd.ERROR, "Access is denied."))
             return
+        if isinstance(proposal.request, ShutDownVm):
+            assert self.list_absent_vms() <= self.named_vms
         outcome = self.simulated.apply(translate_request(proposal.request, record, self.real))
         assert outcome.accepted, outcome.problems
         on_result(ScriptResult(ScriptEnd.FINISHED))
@@ -121,15 +151,14 @@ class Play:
 
     # As the administrator
 
-    def poll(self):
-        self.carried.read(seconds=35)
+    def poll(self, seconds=35):
+        self.carried.read(seconds=seconds)
         for step in self.carried.gate.steps:
             assert not (step.is_open and step.state is RealStepState.UNKNOWN), step.result
 
-    def finish(self, check=lambda: None):
+    def finish(self):
         for _ in range(60):
             self.poll()
-            check()
             if not unended_steps(self.carried.gate.steps) and not self.real.tasks:
                 return
         pytest.fail(f"hvgui still waits: {self.carried.gate.steps[-1]}")
@@ -137,7 +166,7 @@ class Play:
     def silence(self, node_name):
         self.simulated.silence(node_name)
         self.carried.source.read_fully()
-        self.carried.read(2, seconds=20)
+        self.carried.read(self.chance.randint(1, 4), seconds=20)
         self.simulated.answer_again(node_name)
 
     def carry_out_one_step(self):
@@ -175,37 +204,92 @@ class Play:
                 self.connect()
             case "silent node":
                 self.silence(self.chance.choice(list(self.real.nodes.values())).name)
+            case "silent own node":
+                self.silence(gate.steps[-1].sent.goal.node)
+            case "stop after this VM":
+                gate.stop_after_vm(gate.steps[-1].sent.id)
             case "stop waiting":
                 gate.stop_waiting(gate.steps[-1].sent.id)
 
-    def interrupt_shut_down_and_change(self, interruption):
+    def list_absent_vms(self):
+        """Return the VMs that are meant to run, and are off or booting."""
+        return {vm.guid for vm in self.real.vms.values() if vm.guid in self.meant_to_run and not vm.is_running}
+
+    def shut_down_and_change(self, wanted_changes):
+        """Confirm what the settings dialog asks of the selected VMs, in the states that they now have."""
+        vms = self.carried.cluster.vms
+        requests = []
+        for change in wanted_changes:
+            is_restart = vms[change.vm].is_running and vms[change.vm].vcpus != change.vcpus
+            requests += shut_down_and_change(change.vm, [change]) if is_restart else [change]
+        if not restarted_vms(requests):
+            return False
+        answer = self.carried.gate.prepare(tuple(requests))
+        for _ in range(10):
+            if not answer.done():
+                self.poll(10)
+        if all(self.real.vms[change.vm].vcpus == change.vcpus for change in wanted_changes):
+            return False  # Only the new reading has shown that.
+        proposal = answer.result(0)
+        self.named_vms = {vm.guid for vm in vms.values() for text in proposal.step.remarks if text.startswith(vm.name)}
+        self.carried.send(proposal)
+        return True
+
+    def interrupt_and_repeat(self, interruption):
         vms = [vm for vm in self.carried.cluster.vms.values() if vm.is_running]
-        if not vms:
-            return
         self.chance.shuffle(vms)
-        meant_to_run = {vm.guid for vm in vms}
+        self.meant_to_run = {vm.guid for vm in vms}
+        changes = list(map(change_processors, vms))
+        for each in (interruption, self.chance.choice(INTERRUPTIONS), None):
+            if not self.shut_down_and_change(changes):
+                break
+            self.interrupt_sequence(each, most_polls=8 * len(changes))
+            self.chance.shuffle(changes)
+            changes = self.turn_to_second_try(changes)
+        self.finish()
+        self.meant_to_run = set()
 
-        def list_stopped_vms():
-            stopped = [vm for vm in self.real.vms.values() if vm.guid in meant_to_run and not vm.is_running]
-            assert len(stopped) <= 1
-            return stopped
-
-        shutdowns = [ShutDownVm(vm.id) for vm in vms]
-        starts = [StartVm(vm.id) for vm in vms]
-        self.carried.send(self.carried.prepare((*shutdowns, *map(change_processors, vms), *starts)))
-        for _ in range(self.chance.randrange(6 * len(vms))):
-            self.poll()
-            list_stopped_vms()
-        sent_count = len(self.carried.gate.steps)
+    def interrupt_sequence(self, interruption, most_polls):
+        for _ in range(self.chance.randrange(most_polls)):
+            self.poll(20)
+        sent_count = len(self.sent_ids)
         self.interrupt(interruption)
-        self.finish(check=list_stopped_vms)
+        for _ in range(90):
+            self.poll(20)
+            if not unended_steps(self.carried.gate.steps):
+                break
         self.is_denied = False
-        if interruption in ("read only", "disconnection", "restart"):
-            assert len(self.carried.gate.steps) == sent_count
         last = self.carried.gate.steps[-1]
-        for vm in list_stopped_vms():
-            assert (last.has_open_failure, last.offers_start, last.sent.goal.vm) == (True, True, vm.guid.lower())
-            assert last.sequence_break.vm_name == vm.name
+        assert not unended_steps(self.carried.gate.steps), last.result
+        if interruption in FINAL_INTERRUPTIONS:
+            assert len(self.sent_ids) == sent_count
+        if interruption in (None, "silent own node"):
+            assert last.sequence_break is None or last.sent.goal.kind is RealStepKind.START, last.result
+        while any(task.kind is not TaskKind.START for task in self.real.tasks.values()):
+            self.poll(20)
+        offered = {step.sent.goal.vm for step in self.carried.gate.steps if step.offers_start and step.has_open_failure}
+        for vm in self.real.vms.values():
+            if vm.guid in self.meant_to_run and vm.state is VmState.OFF:
+                assert vm.guid.lower() in offered
+
+    def turn_to_second_try(self, changes):
+        """Do what an administrator may do about a VM that was left off, and return the changes to ask for again."""
+        vms = self.carried.cluster.vms.values()
+        left = [vm for vm in vms if vm.guid in self.meant_to_run and vm.state is VmState.OFF]
+        if not left:
+            return changes
+        match self.chance.choice(BEFORE_SECOND_TRY):
+            case "start":
+                self.carried.send(self.carried.prepare(StartVm(left[0].id)))
+                self.carried.settle()
+            case "dismiss":
+                self.meant_to_run.remove(left[0].guid)
+                for step in self.carried.gate.steps:
+                    if step.sent.goal.vm == left[0].guid.lower():
+                        self.carried.gate.dismiss_failure(step.sent.id)
+            case "select fewer":
+                return [change for change in changes if change.vm != left[0].id]
+        return changes
 
 
 @pytest.mark.quick_cases("0")
@@ -216,8 +300,18 @@ def test_steps_in_any_order_are_settled_and_leave_no_vm_off_unnoticed(tmp_path, 
     try:
         for turn in range(8):
             if turn == sequence_turn:
-                play.interrupt_shut_down_and_change(INTERRUPTIONS[seed % len(INTERRUPTIONS)])
+                play.interrupt_and_repeat(INTERRUPTIONS[seed % len(INTERRUPTIONS)])
             play.carry_out_one_step()
+    finally:
+        play.carried.session.close()
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("seed", SEEDS)
+def test_repeated_sequences_stop_no_vm_while_another_is_absent_unannounced(tmp_path, seed):
+    play = Play(tmp_path / "steps.hvrec", 1_000 + seed)
+    try:
+        play.interrupt_and_repeat(INTERRUPTIONS[seed % len(INTERRUPTIONS)])
     finally:
         play.carried.session.close()
 

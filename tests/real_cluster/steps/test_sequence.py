@@ -16,9 +16,12 @@ from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
 from hvgui.lab.messages.errors import LabError
 from hvgui.real_cluster.practice.practice import SimulatedCluster
+from hvgui.real_cluster.steps import allowed
 from hvgui.real_cluster.steps.evidence import GoalInReading
 from hvgui.real_cluster.steps.step_process import ScriptResult
 from hvgui.real_cluster.steps.trouble_elsewhere import _is_statement_elsewhere
+from hvgui.real_cluster.steps.unfinished_shutdown import warns_of_shutdown
+from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
 from hvgui.requests.core.problems import warning
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
@@ -47,9 +50,25 @@ def carried(tmp_path):
     cluster.session.close()
 
 
-def send_change(carried, *vms):
+def name_of(vm):
+    return RECORD.vms[vm].name
+
+
+def change_of(carried, *vms):
     changes = [replace(processors_of(carried.cluster.vms[vm]), vcpus=3) for vm in vms]
-    carried.send(carried.prepare((*map(ShutDownVm, vms), *changes, *map(StartVm, vms))))
+    return (*map(ShutDownVm, vms), *changes, *map(StartVm, vms))
+
+
+def send_change(carried, *vms):
+    carried.send(carried.prepare(change_of(carried, *vms)))
+
+
+def read_until_sent(carried, count):
+    for _ in range(50):
+        if len(carried.applied) >= count:
+            return
+        carried.read(seconds=20)
+    pytest.fail(carried.gate.steps[-1].result)
 
 
 def list_sent_kinds(carried):
@@ -96,12 +115,181 @@ def test_next_vm_waits_up_to_15_minutes_for_the_heartbeat(carried, monkeypatch, 
     assert ("heartbeat" in last.why_failed) is (turns == 1)
 
 
-@pytest.mark.thorough
-def test_a_vm_that_had_no_heartbeat_only_has_to_run(carried, monkeypatch):
+def test_a_vm_without_a_heartbeat_gets_its_assumed_boot_as_the_confirmation_says(carried, monkeypatch):
     hide_heartbeats(carried, monkeypatch)
-    send_change(carried, FIRST, SECOND)
-    carried.finish()
+    carried.read()
+    proposal = carried.prepare(change_of(carried, FIRST, SECOND))
+    (remark,) = (remark for remark in proposal.step.remarks if "heartbeat" in remark)
+    assert name_of(FIRST) in remark and name_of(SECOND) not in remark
+    carried.send(proposal)
+    carried.finish(seconds=15)
+    start, next_stop = carried.gate.steps[2:4]
+    assert next_stop.sent.time_ms - start.end.time_ms >= 1000 * RECORD.profile.timings.boot_seconds
     assert list_sent_kinds(carried) == ONE_TURN * 2
+
+
+@pytest.mark.quick_cases("1")
+@pytest.mark.parametrize("sent_count", [1, 2, 3])
+def test_stop_after_this_vm_brings_it_back_and_is_no_failure(carried, sent_count):
+    send_change(carried, FIRST, SECOND)
+    read_until_sent(carried, sent_count)
+    carried.gate.stop_after_vm(carried.gate.steps[0].sent.id)
+    last = carried.finish()
+    assert list_sent_kinds(carried) == ONE_TURN
+    assert (last.sequence_break.is_wanted, count_failures(carried), carried.gate.sequences) == (True, 0, ())
+
+
+def test_the_vm_in_which_hvgui_runs_is_not_shut_down_for_a_change(carried, monkeypatch):
+    monkeypatch.setattr(allowed, "read_own_vm_id", RECORD.vms[SECOND].guid.lower)
+    with pytest.raises(LabError, match="hvgui runs in"):
+        carried.prepare(change_of(carried, FIRST, SECOND))
+    assert not allowed.why_not_together(change_of(carried, FIRST), carried.cluster)
+    assert not allowed.why_not_together((ShutDownVm(SECOND),), carried.cluster)
+
+
+# Silence of the VM's own node
+
+
+@pytest.mark.quick_cases("1-60-3")
+@pytest.mark.parametrize(
+    ("sent_count", "seconds", "final_count"), [(1, 60, 3), (2, 20, 3), (1, 800, 3), (1, 1000, 1), (2, 1000, 2)]
+)
+def test_a_silent_node_is_awaited_for_15_minutes(carried, sent_count, seconds, final_count):
+    send_change(carried, FIRST)
+    read_until_sent(carried, sent_count)
+    carried.simulated.silence("HV01")
+    carried.source.read_fully()
+    carried.read(4, seconds=seconds / 4)
+    assert len(carried.applied) == sent_count
+    carried.simulated.answer_again("HV01")
+    last = carried.finish()
+    assert list_sent_kinds(carried) == ONE_TURN[:final_count]
+    assert last.has_open_failure is last.offers_start is (final_count < 3)
+
+
+def test_a_node_that_falls_silent_during_the_check_of_a_step_is_awaited(carried):
+    send_change(carried, FIRST)
+    calculate = carried.session.calculate_on_present
+
+    def calculate_slowly(work):
+        carried.session.calculate_on_present = calculate
+        carried.simulated.silence("HV01")
+        carried.source.read()
+        return calculate(work)
+
+    carried.session.calculate_on_present = calculate_slowly
+    carried.read(5, seconds=30)
+    assert "HV01" in carried.gate.sequences[0].awaited
+    carried.simulated.answer_again("HV01")
+    carried.finish()
+    assert list_sent_kinds(carried) == ONE_TURN
+
+
+# The second try
+
+
+def leave_off(carried, vm, sent_count=1):
+    send_change(carried, vm)
+    read_until_sent(carried, sent_count)
+    carried.gate.forbid()
+    left = carried.finish()
+    carried.gate.allow(carried.session.name)
+    return left
+
+
+def list_steps(proposal):
+    return [(type(part.request), part.request.vm) for part in proposal.every_step]
+
+
+def is_warned_of(vm, proposal):
+    return any(remark.startswith(name_of(vm)) for remark in proposal.step.remarks)
+
+
+@pytest.mark.quick_cases("1")
+@pytest.mark.parametrize("sent_count", [1, 2])
+def test_a_vm_that_was_left_off_is_back_before_the_next_one_stops(carried, monkeypatch, sent_count):
+    leave_off(carried, SECOND, sent_count)
+    change = replace(processors_of(carried.cluster.vms[SECOND]), vcpus=3)
+    proposal = carried.prepare((*change_of(carried, FIRST), change))
+    remaining = ONE_TURN[sent_count:]
+    assert list_steps(proposal) == [(kind, SECOND) for kind in remaining] + [(kind, FIRST) for kind in ONE_TURN]
+    assert not is_warned_of(SECOND, proposal)
+    carried.send(proposal)
+    hide_heartbeats(carried, monkeypatch)
+    carried.read(5, seconds=60)
+    assert list_sent_kinds(carried) == ONE_TURN
+    monkeypatch.undo()
+    carried.finish()
+    assert (list_sent_kinds(carried), count_failures(carried)) == (ONE_TURN * 2, 0)
+
+
+@pytest.mark.quick_cases("True-damage-False-True")
+@pytest.mark.parametrize(
+    ("is_selected", "circumstance", "is_started", "is_named"),
+    [
+        (True, "none", True, False),
+        (False, "none", False, True),
+        (True, "damage", False, True),
+        (True, "dismissed", False, True),
+        (False, "dismissed", False, False),
+    ],
+)
+def test_a_vm_that_stays_off_is_named(carried, monkeypatch, is_selected, circumstance, is_started, is_named):
+    def warn(_request, _cluster, vm):
+        return (warning(FAILED_WHEN_READ, "It has failed."),) if vm.id == SECOND else ()
+
+    left = leave_off(carried, SECOND)
+    if circumstance == "dismissed":
+        carried.gate.dismiss_failure(left.sent.id)
+    elif circumstance == "damage":
+        monkeypatch.setattr(StartVm, "further_problems", warn)
+    proposal = carried.prepare(change_of(carried, FIRST), selected_vms=[SECOND] if is_selected else [])
+    assert (list_steps(proposal)[0] == (StartVm, SECOND), is_warned_of(SECOND, proposal)) == (is_started, is_named)
+
+
+@pytest.mark.quick_cases("heartbeat")
+@pytest.mark.parametrize("end", ["heartbeat", "go on", "15 minutes"])
+def test_after_start_in_the_band_the_next_confirmation_waits_for_the_heartbeat(carried, monkeypatch, end):
+    leave_off(carried, SECOND)
+    hide_heartbeats(carried, monkeypatch)
+    carried.send(carried.prepare(StartVm(SECOND)))
+    answer = carried.gate.prepare(change_of(carried, FIRST))
+    carried.session.work()
+    carried.read(3, seconds=60)
+    assert name_of(SECOND) in carried.gate.describe_wait(answer)
+    if end == "heartbeat":
+        monkeypatch.undo()
+    elif end == "go on":
+        carried.gate.go_on(answer)
+    carried.read(seconds=900 if end == "15 minutes" else 5)
+    assert is_warned_of(SECOND, answer.result(0)) is (end != "heartbeat")
+
+
+@pytest.mark.thorough
+def test_a_guest_that_may_still_shut_down_comes_first_or_is_named(carried):
+    with holding_scripts(carried):
+        send_change(carried, SECOND)
+    carried.gate.stop_waiting(carried.gate.steps[0].sent.id)
+    carried.read(3, seconds=60)
+    assert is_warned_of(SECOND, carried.prepare(change_of(carried, FIRST)))
+    assert list_steps(carried.prepare(change_of(carried, FIRST, SECOND)))[0] == (ShutDownVm, SECOND)
+
+
+@pytest.mark.thorough
+def test_a_vm_that_turns_out_to_have_its_change_is_not_shut_down_again(carried):
+    requests = change_of(carried, FIRST, SECOND)
+    send_change(carried, FIRST)
+    carried.finish()
+    assert list_steps(carried.prepare(requests)) == [(kind, SECOND) for kind in ONE_TURN]
+
+
+@pytest.mark.thorough
+def test_a_confirmation_names_the_vms_of_another_sequence(carried):
+    send_change(carried, SECOND)
+    assert any(name_of(SECOND) in remark for remark in carried.prepare(change_of(carried, FIRST)).step.remarks)
+
+
+# Trouble elsewhere
 
 
 @pytest.mark.quick_cases("silence")
@@ -267,11 +455,14 @@ def test_settings_that_are_missing_are_read_again_but_not_forever(carried, monke
 
 
 @pytest.mark.parametrize("shown_state", [VmState.STOPPING, VmState.RUNNING])
-def test_turn_off_ends_a_waiting_shutdown_and_its_sequence(carried, shown_state):
+def test_turn_off_is_offered_after_stop_waiting_and_warns_of_updates(carried, shown_state):
     with holding_scripts(carried) if shown_state is VmState.RUNNING else contextlib.nullcontext():
         send_change(carried, FIRST, SECOND)
     carried.read(seconds=1)
     assert carried.cluster.vms[FIRST].state is shown_state
+    with pytest.raises(LabError, match="Stop waiting"):
+        carried.prepare(TurnOffVm(FIRST))
+    carried.gate.stop_waiting(carried.gate.steps[0].sent.id)
     with pytest.raises(LabError):
         carried.prepare(ResetVm(FIRST))
     carried.gate.allow(carried.session.name)
@@ -280,23 +471,73 @@ def test_turn_off_ends_a_waiting_shutdown_and_its_sequence(carried, shown_state)
     carried.gate.allow(carried.session.name, may_lose=True)
     proposal = carried.prepare(TurnOffVm(FIRST))
     assert INTERRUPTS_SHUTDOWN in [problem.code for problem in proposal.forecast.problems]
-    assert any("won't be sent" in remark for remark in proposal.step.remarks)
     carried.send(proposal)
     carried.finish()
     shutdown, turn_off = carried.gate.steps
-    assert (shutdown.end.cause, turn_off.state) == (StepCause.CANCELED, RealStepState.DONE)
-    assert (shutdown.has_open_failure, shutdown.offers_start) == (True, True)
+    assert (turn_off.state, shutdown.has_open_failure, shutdown.offers_start) == (RealStepState.DONE, True, True)
 
 
 @pytest.mark.thorough
-def test_a_sequence_also_ends_if_the_guest_is_quicker_than_turn_off(carried):
-    send_change(carried, FIRST)
+def test_turn_off_still_warns_of_updates_after_a_shutdown_has_failed(carried):
+    with holding_scripts(carried) as callbacks:
+        carried.send(carried.prepare(ShutDownVm(FIRST)))
+    callbacks[0](DENIED)
+    assert carried.finish().state is RealStepState.FAILED
+    assert warns_of_shutdown(carried.prepare(TurnOffVm(FIRST)))
+    carried.read(seconds=4_000)
+    assert not warns_of_shutdown(carried.prepare(TurnOffVm(FIRST)))
+
+
+def fail_shutdown_of_slow_guest(carried, monkeypatch):
+    """The guest shows as stopping until the patch is undone."""
+    read = carried.simulated.light_reading
+
+    def read_as_stopping():
+        reading = read()
+        slow = RECORD.vms[FIRST].guid.lower()
+        vms = (replace(vm, state=VmState.STOPPING) if vm.id == slow else vm for vm in reading.vms)
+        return replace(reading, vms=tuple(vms))
+
+    with holding_scripts(carried) as callbacks:
+        send_change(carried, FIRST)
+    monkeypatch.setattr(carried.simulated, "light_reading", read_as_stopping)
+    callbacks[0](DENIED)
+    carried.read(seconds=60)
+
+
+@pytest.mark.quick_cases("False")
+@pytest.mark.parametrize("is_guest_quicker", [False, True])
+def test_a_refused_turn_off_fails_within_a_minute_and_cancels_nothing(carried, monkeypatch, is_guest_quicker):
+    def finish_shutdown():
+        monkeypatch.undo()
+        carried.simulated.apply(ShutDownVm(FIRST))
+        carried.read(3, seconds=30)
+
+    fail_shutdown_of_slow_guest(carried, monkeypatch)
     with holding_scripts(carried) as callbacks:
         carried.send(carried.prepare(TurnOffVm(FIRST)))
-    callbacks[0](ScriptResult(ScriptEnd.REFUSED))
+    if is_guest_quicker:
+        finish_shutdown()
+    callbacks[0](DENIED)
+    carried.read(3, seconds=15)
+    assert carried.gate.steps[1].state is RealStepState.FAILED
+    if not is_guest_quicker:
+        finish_shutdown()
     carried.finish()
-    assert list_sent_kinds(carried) == [ShutDownVm]
-    assert (count_failures(carried), carried.gate.steps[0].offers_start) == (1, True)
+    assert list_sent_kinds(carried) == ONE_TURN[1:]
+
+
+@pytest.mark.thorough
+def test_a_turn_off_that_works_ends_the_failed_shutdown_and_its_sequence(carried, monkeypatch):
+    fail_shutdown_of_slow_guest(carried, monkeypatch)
+    proposal = carried.prepare(TurnOffVm(FIRST))
+    assert any("won't be sent" in remark for remark in proposal.step.remarks)
+    carried.send(proposal)
+    monkeypatch.undo()
+    carried.finish()
+    shutdown, turn_off = carried.gate.steps
+    assert (shutdown.end.cause, shutdown.offers_start) == (StepCause.CANCELED, True)
+    assert turn_off.state is RealStepState.DONE
 
 
 def test_a_runbook_waits_for_the_shutdown_that_its_lab_has_cut_short():

@@ -16,6 +16,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.following.allow_changes import AllowChanges
+from hvgui.gui.shell.following.confirm_step import ConfirmStep
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.real_cluster.practice.definition import practice_record
 from hvgui.real_cluster.steps.allowed import shut_down_and_change
@@ -24,7 +25,7 @@ from hvgui.real_cluster.steps.step_process import ScriptEnd, ScriptResult
 from hvgui.requests.checks.needed_files import WRITES_TO_PARENT
 from hvgui.requests.core.problems import warning
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
-from hvgui.requests.vms.memory_and_processors import processors_of
+from hvgui.requests.vms.memory_and_processors import SetProcessors, processors_of
 from hvgui.requests.vms.settings import SetDvdDrive
 from tests.harness.window.user_actions import main_button, run_command, visible_widget
 from tests.stories.following.test_carrying_out import Administrator
@@ -128,8 +129,9 @@ def test_a_vm_that_was_left_off_stays_in_view_until_that_is_dismissed(admin, qtb
     admin.send()
     followed.controls.allow_button.click()
     followed.read(5)
-    assert "WEB01 will be left off" in followed.window.notice.text
+    assert "WEB01 will be left off" in followed.controls.sequences.rows[0].sentences.whole_text()
     admin.settle()
+    assert not followed.window.notice.text and not followed.controls.sequences.isVisible()
     admin.allow()
     admin.right_click(vm_ref(followed.vm("APP01")), "vm.pause")
     admin.finish(RealStepKind.PAUSE)
@@ -148,6 +150,61 @@ def test_a_vm_that_was_left_off_stays_in_view_until_that_is_dismissed(admin, qtb
     row.dismiss_button.click()
     qtbot.waitUntil(lambda: not row.isVisible())
     assert DISMISS_FAILURE not in list_commands()
+
+
+def ask_for_more_processors(admin, qtbot, *names):
+    followed = admin.followed
+    followed.window.services.open_settings(tuple(vm_ref(followed.vm(name)) for name in names), "processor")
+    settings = visible_widget(admin.app, SettingsWindow)
+    page = settings.show_page("processor")
+    page.findChild(QPushButton, "shut down and change").click()
+    page.vcpus.field.control.setValue(6)
+    qtbot.waitUntil(lambda: settings.review.real_step.isVisible() and settings.review.real_step.isEnabled())
+    settings.review.real_step.click()
+
+
+def test_the_second_try_begins_with_the_vm_that_was_left_off_and_can_stop_after_it(admin, qtbot):
+    followed = admin.followed
+    ask_for_more_processors(admin, qtbot, "WEB01", "WEB02")
+    admin.send()
+    (row,) = followed.controls.sequences.rows
+    assert row.sentences.whole_text().startswith("Step 1 of 6: Shut down WEB01.")
+    followed.window.context.refs = (vm_ref(followed.vm("WEB01")),)
+    followed.window.registry.refresh()
+    assert "Stop waiting" in followed.window.registry.actions["vm.turn-off"].toolTip()
+    followed.controls.allow_button.click()
+    admin.settle()
+    admin.allow()
+
+    ask_for_more_processors(admin, qtbot, "WEB01", "WEB02")
+    admin.send()
+    assert row.sentences.whole_text().startswith("Step 1 of 5: Change the processors of WEB01.")
+    row.stop_button.click()
+    assert not row.stop_button.isEnabled()
+    for _ in range(40):
+        if followed.bridge.unended_steps():
+            followed.read(10)
+    assert [type(request) for request in admin.applied] == [ShutDownVm, SetProcessors, StartVm]
+    assert not followed.controls.sequences.isVisible() and not followed.controls.failures.isVisible()
+
+
+def test_a_slow_reading_of_the_settings_can_be_skipped_after_ten_seconds(admin, qtbot, monkeypatch):
+    followed = admin.followed
+    monkeypatch.setattr(followed.source, "read_fully", lambda **_: None)
+    followed.read(5)
+    admin.right_click(vm_ref(followed.vm("WEB01")), "vm.reset")
+    confirmation = visible_widget(admin.app, ConfirmStep)
+    followed.session.work()
+    followed.source.read(5)
+    qtbot.waitUntil(lambda: "WEB01" in confirmation.answer.text)
+    assert not confirmation.go_on_button.isVisible()
+    followed.source.read(6)
+    qtbot.waitUntil(confirmation.go_on_button.isVisible)
+    confirmation.go_on_button.click()
+    qtbot.waitUntil(lambda: confirmation.proposal is not None)
+    assert "weren't all read again" in confirmation.answer.text
+    assert not confirmation.go_on_button.isVisible()
+    confirmation.reject()
 
 
 def test_several_vms_are_shut_down_or_started_with_one_confirmation(admin):

@@ -10,7 +10,8 @@ from hvgui.cluster.results.rating import NEUTRAL, Rating
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.recording.step_records import RealStepKind, RealStepState
 from hvgui.gui.style.translate import tr
-from hvgui.real_cluster.steps.step_list import AWAITS_HEARTBEAT, ExecutedStep
+from hvgui.real_cluster.steps.sequence import SequenceStatus
+from hvgui.real_cluster.steps.step_list import ExecutedStep
 
 _STATES = {
     RealStepState.RUNNING: ("Sent", Rating.IN_PROGRESS),
@@ -25,7 +26,7 @@ def step_state(step: ExecutedStep) -> tuple[str, Rating]:
     name, rating = _STATES[step.state]
     if step.is_canceled:
         return tr("Canceled"), NEUTRAL
-    if step.has_unsettled_error or (step.state is RealStepState.DONE and step.sequence_break is not None):
+    if step.has_unsettled_error or (step.state is RealStepState.DONE and step.has_broken_sequence):
         rating = Rating.WARNING
     return tr(name), rating
 
@@ -45,18 +46,18 @@ def step_brief(step: ExecutedStep) -> Brief:
     return Brief(f"{state}: {step.sent.title}.", rating, remarks, outcome=first)
 
 
-def step_in_progress(step: ExecutedStep) -> tuple[str, str]:
+def step_in_progress(step: ExecutedStep, sequence: SequenceStatus | None) -> tuple[str, str]:
     """Return a title such as `Step 2 of 3: Rename SQL01`, and its sentences. After a done step, it's the next one's."""
     place = step.sent.place
-    if place is None or step.state not in (RealStepState.RUNNING, RealStepState.DONE):
+    if place is None:
         return f"{step_state(step)[0]}: {step.sent.title}", step.result
     template = "Step {number} of {count}: {title}"
     number = len(place.earlier_titles) + 1
     count = number + len(place.later_titles)
     if step.state is RealStepState.DONE and step.expects_next:
         title = tr(template, number=number + 1, count=count, title=place.later_titles[0])
-        if place.awaits_heartbeat:
-            return title, tr(AWAITS_HEARTBEAT)
+        if sequence is not None and sequence.awaited:
+            return title, sequence.awaited
         return title, tr("hvgui checks it again before it's sent.")
     return tr(template, number=number, count=count, title=step.sent.title), step.result
 

@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.tones import Ink
 from hvgui.cluster.results.verdict import StatedVerdict
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import REVERTING_KINDS
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.scheduling.deferred_call import DeferredCall
@@ -26,14 +27,14 @@ from hvgui.gui.style.settings import remember, remembered_flag
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import WrappedLabel, link_button, progress_bar, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, progress_bar, push_button, spring, vbox
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.remark_list import RemarkLine, RemarkRow
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
-from hvgui.real_cluster.steps.allowed import is_sequence, split_into_steps
+from hvgui.real_cluster.steps.allowed import is_sequence, restarted_vms, split_into_steps
 from hvgui.real_cluster.steps.cautions import before_a_step
 from hvgui.real_cluster.steps.gate import ChangeGate
 from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
@@ -50,6 +51,7 @@ if TYPE_CHECKING:
 _WIDTH = 720
 _PROGRESS_PIXELS = 8
 _TYPING_MS = 700
+_PATIENCE_NS = 10 * NANOSECONDS
 _WIDTH_WITH_TABLE = 860
 _SHOWS_COMMANDS = "confirmation/shows commands"
 _ABOUT_SEQUENCE = (
@@ -89,6 +91,7 @@ class ConfirmStep(QuestionDialog):
         )
         self.proposal: StepProposal | None = None
         """What the main button sends. None: it asks for a new one."""
+        self._asked_ns = 0
         self._checked_ns = 0
         self._preparing: Future[StepProposal] | None = None
         self._is_sending = False
@@ -96,6 +99,7 @@ class ConfirmStep(QuestionDialog):
         self._typing = DeferredCall("check a step again", self, self._check, _TYPING_MS)
         self._add_parts()
         bridge.frame_arrived.connect(self._show_age)
+        bridge.frame_arrived.connect(self._show_wait)
         bridge.steps_changed.connect(self._check_once_allowed)
         bridge.destroyed.connect(self.deleteLater)
         self._check()
@@ -109,7 +113,8 @@ class ConfirmStep(QuestionDialog):
         self._progress = progress_bar(self)
         self._facts = self._make_facts()
         self._progress.setFixedHeight(_PROGRESS_PIXELS)
-        for part, stretch in ((self._progress, 0), (self._facts, 100)):
+        self._offer = self._make_offer()
+        for part, stretch in ((self._progress, 0), (self._offer, 0), (self._facts, 100)):
             self.answer.column.insertWidget(self.answer.column.indexOf(self.answer.details), part, stretch)
         self._add_commands_link()
         self.answer.column.addStretch(1)
@@ -150,6 +155,15 @@ class ConfirmStep(QuestionDialog):
         self._facts.setVisible(is_visible)
         self.commands_link.setVisible(is_visible and self._has_table)
 
+    def _make_offer(self) -> QWidget:
+        # It isn't the main button, whose second click could confirm the forecast unseen.
+        offer = QWidget(self)
+        self.go_on_button = push_button(tr("&Go on without waiting"), "go on", self._go_on, offer)
+        self.go_on_button.setToolTip(tr("Shows the forecast now, and says what is missing. Nothing is sent yet."))
+        self.go_on_button.setAutoDefault(False)
+        offer.setLayout(hbox(self.go_on_button, spring(), margins=(0, 6, 0, 0)))
+        return offer
+
     def _make_facts(self) -> QWidget:
         facts = QWidget(self)
         self.table = DifferenceTable(facts)
@@ -178,7 +192,7 @@ class ConfirmStep(QuestionDialog):
         """Return what a sequence does to each of its VMs, if one verb says that."""
         if not is_sequence(self._requests):
             return ""
-        if isinstance(self._requests[0], ShutDownVm) and isinstance(self._requests[-1], StartVm):
+        if restarted_vms(self._requests):
             return tr("Shut down and change")
         request_types = {type(request) for request in self._requests}
         if request_types in ({StartVm}, {ShutDownVm}):
@@ -187,11 +201,12 @@ class ConfirmStep(QuestionDialog):
 
     def _title(self) -> str:
         first = self._requests[0]
-        if isinstance(first, ShutDownVm | StartVm) and (verb := self._verb_for_each_vm()):
-            vm_count = len({getattr(request, "vm", None) for request in self._requests})
-            if vm_count > 1:
-                return tr("{verb} {count} VMs", verb=verb, count=vm_count)
-            return tr("{verb} {vm}", verb=verb, vm=vm_name(self._bridge.cluster, first.vm))
+        if verb := self._verb_for_each_vm():
+            named_vms = [request.vm for request in self._requests if isinstance(request, ShutDownVm | StartVm)]
+            vms = set(restarted_vms(self._requests) or named_vms)
+            if len(vms) > 1:
+                return tr("{verb} {count} VMs", verb=verb, count=len(vms))
+            return tr("{verb} {vm}", verb=verb, vm=vm_name(self._bridge.cluster, vms.pop()))
         if is_sequence(self._requests):
             return tr("Carry out {count} steps", count=len(self._requests))
         if len(self._requests) > 1:
@@ -226,8 +241,24 @@ class ConfirmStep(QuestionDialog):
         if self._bridge.following is not None:
             withhold_failed_steps(self._gate, self._bridge.following)  # Another window may have run the test.
         propose = self._gate.preview if self._is_preview else self._gate.prepare
-        self._preparing = propose(requests, {"ExportFolder": entered})
+        self._asked_ns = self._bridge.present_ns
+        self._preparing = propose(requests, {"ExportFolder": entered}, self._wanted.selected_vms)
         self._bridge.follow(self._preparing, self._on_proposal)
+
+    def _show_wait(self) -> None:
+        """Say what the forecast waits for, and offer to go on if that takes long."""
+        awaited = "" if self._preparing is None else self._gate.describe_wait(self._preparing)
+        if not awaited:
+            return
+        if awaited != self.answer.brief.sentence:
+            self.answer.show_sentence(awaited)
+        self._offer.setVisible(self._bridge.present_ns - self._asked_ns >= _PATIENCE_NS)
+
+    def _go_on(self) -> None:
+        self.buttons.cancel.setFocus()
+        self._offer.hide()
+        if self._preparing is not None:
+            self._gate.go_on(self._preparing)
 
     def _show_waiting(self, sentence: str, *, is_busy: bool = True) -> None:
         """Drop the proposal and any that is on its way, so that only what is shown can be sent."""
@@ -237,6 +268,7 @@ class ConfirmStep(QuestionDialog):
         self._set_facts_visible(False)
         self._progress.setRange(0, 0 if is_busy else 1)
         self._progress.setVisible(is_busy)
+        self._offer.hide()
         self.copy_button.show_commands(())
         self.buttons.set_main_button(self._send_text(), tr("Nothing has been sent."), is_waiting=True)
 
@@ -259,6 +291,9 @@ class ConfirmStep(QuestionDialog):
         self._checked_ns = self._bridge.present_ns
         proposal = self.proposal = answer.result()
         self._progress.hide()
+        if self.go_on_button.hasFocus():
+            self.buttons.cancel.setFocus()
+        self._offer.hide()
         # The dialog never shrinks, so it mustn't make room for rows that this step doesn't have.
         for row in (self.change, self.afterward, self.peak):
             row.hide()

@@ -14,6 +14,7 @@ from hvgui.gui.model.labels.following import kind_text
 from hvgui.gui.shell import elevation
 from hvgui.gui.shell.following.failure_rows import FailureRows
 from hvgui.gui.shell.following.notifications import Notifier
+from hvgui.gui.shell.following.sequence_rows import SequenceRows
 from hvgui.gui.shell.following.step_notices import StepNotices
 from hvgui.gui.shell.following.time_controls import TimeControls
 from hvgui.gui.style.accessibility import keep_space
@@ -62,6 +63,8 @@ class FollowingControls(QObject):
         if status.is_this_computer and elevation.can_elevate():
             self._add_restart_button()
         self.steps_button, self.allow_button = map(self._band_button, ("file.steps", "file.allow-changes"))
+        self.sequences = SequenceRows(self._bridge, self.band)
+        self.band.column.addWidget(self.sequences)
         self.failures = FailureRows(self._bridge, self.band)
         self.band.column.addWidget(self.failures)
         action = window.registry.actions["file.close"]

@@ -64,6 +64,7 @@ def _add_verdict_afterward(brief: Brief, proposal: StepProposal) -> Brief:
 def _list_remarks(proposal: StepProposal, predicted: Brief, cluster: Cluster) -> Iterator[Remark]:
     yield from proposal.earlier_failures
     yield from second_copy_remarks((proposal.request,), cluster)
+    yield from proposal.news
     if proposal.left_out:
         yield Remark(Rating.WARNING, proposal.left_out)
     yield from (Remark(before_a_step(remark.rating), remark.text) for remark in predicted.remarks)

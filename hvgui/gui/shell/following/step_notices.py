@@ -1,4 +1,7 @@
-"""Says that a real step has been sent, waits or has ended, also if its dialog is closed or hvgui was."""
+"""Says that a real step has been sent, waits or has ended, also if its dialog is closed or hvgui was.
+
+Failures and running sequences get no notice, because the band shows them.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +11,8 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.results.brief import Brief
-from hvgui.cluster.results.rating import Rating
 from hvgui.gui.details.status_line_jobs import line_jobs_of
-from hvgui.gui.model.labels.real_steps import describe_unsent_steps, step_state, step_text
+from hvgui.gui.model.labels.real_steps import step_state, step_text
 
 if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
@@ -28,25 +30,24 @@ class StepNotices(QObject):
         self._seen = {step.sent.id: step_text(step) for step in self._bridge.steps if not step.is_open}
         self._shown: dict[str, str] = {}
         """The last notice on each step, by its ID."""
-        self._cut_short_ids: set[str] = set()
         self._bridge.steps_changed.connect(self._announce_news)
         self._announce_news()
 
     def _announce_news(self) -> None:
-        for step in self._bridge.steps:
-            if step.is_failure_closed and step.sent.id in self._shown:
-                self._notice.withdraw(self._shown.pop(step.sent.id))
-        texts = {step.sent.id: step_text(step) for step in self._bridge.steps}
-        cut_short = self._describe_steps_cut_short()
-        texts |= cut_short
+        steps = self._bridge.steps
+        texts = {step.sent.id: step_text(step) for step in steps}
         changed_ids = {step_id for step_id, text in texts.items() if self._seen.get(step_id) != text}
-        # The checks of a failure can end after it has been dismissed.
-        changed_ids -= {step.sent.id for step in self._bridge.steps if step.is_failure_closed and step.check}
         self._seen = texts
+        # The band has these, or had them until they were fixed or dismissed.
+        failed_ids = {step.sent.id for step in steps if step.has_open_failure or step.is_failure_closed}
+        for step_id in failed_ids & self._shown.keys():
+            self._notice.withdraw(self._shown.pop(step_id))
+        changed_ids -= failed_ids
+        changed_ids -= {step.sent.id for step in steps if step.sent.place and (step.is_open or step.expects_next)}
         if not changed_ids:
             return
-        news = [(Brief(cut_short[step_id], Rating.WARNING), {step_id}) for step_id in changed_ids & cut_short.keys()]
-        news += self._find_answers(changed_ids - cut_short.keys())
+        open_failure_ids = {step.sent.id for step in steps if step.has_open_failure}
+        news = [pair for pair in self._find_answers(changed_ids) if open_failure_ids.isdisjoint(pair[1])]
         # The last message stays, and a step that has worked must not hide one that hasn't.
         news.sort(key=lambda pair: pair[0].rating.is_trouble)
         for answer, step_ids in news:
@@ -54,18 +55,6 @@ class StepNotices(QObject):
                 self._notice.withdraw(self._shown.get(step_id, ""))
                 self._shown[step_id] = answer.notice
             self._notice.show_message(answer.notice, answer.rating)
-
-    def _describe_steps_cut_short(self) -> dict[str, str]:
-        """Return a notice, by ID, for each running step that nothing will follow, even if changes are allowed again.
-
-        The band only says so once the step has ended, and a shutdown can take long.
-        """
-        bridge = self._bridge
-        running = [step for step in bridge.steps if step.expects_next and step_state(step)[1] is Rating.IN_PROGRESS]
-        if not bridge.takes_changes:
-            self._cut_short_ids.update(step.sent.id for step in running)
-        cut_short = (step for step in running if step.sent.id in self._cut_short_ids)
-        return {step.sent.id: describe_unsent_steps([step], bridge.cluster) for step in cut_short}
 
     def _find_answers(self, changed_ids: set[str]) -> Iterator[tuple[Brief, set[str]]]:
         """Yield the answers on some steps, each with the IDs of all steps that it covers."""

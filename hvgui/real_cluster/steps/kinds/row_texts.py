@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.snapshots import CheckpointPurpose, by_id, shown
+from hvgui.cluster.records.snapshots import CheckpointPurpose, Snapshot, by_id, descendants, shown
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.vms.automatic_checkpoints import checkpoint_merged_by_stop
 from hvgui.cluster.values.names import list_names
@@ -56,11 +56,20 @@ def loss_by_apply(request: ApplySnapshot | RevertVm, _cluster: Cluster, vm: Virt
     base = by_id(vm.snapshots).get(vm.base_snapshot)
     if base is None:
         return f"{vm.name} loses all changes that no checkpoint keeps. {returns}"
+    if _is_later(target, base, vm):
+        # The VM has gone back before, and what it did between the two checkpoints now returns.
+        return f"{vm.name} loses all changes since it last returned to a checkpoint. {returns}"
     since = f"the checkpoint '{base.name}'"
     if moment := format_moment_taken(base):
         since = f"{moment}, when '{base.name}' was taken"
     lost = f"{vm.name} loses all changes since {since}."
     return lost if base is target else f"{lost} {returns}"
+
+
+def _is_later(checkpoint: Snapshot, other: Snapshot, vm: VirtualMachine) -> bool:
+    if checkpoint in descendants(vm.snapshots, other.id):
+        return True
+    return bool(other.created) and checkpoint.created > other.created
 
 
 def _with_lost_checkpoint(loss: str, cluster: Cluster, vm: VirtualMachine) -> str:

@@ -1,0 +1,119 @@
+"""A proposal that has been asked for, and waits until the settings of its VMs have been read again.
+
+Only states are polled. The settings that a confirmation would otherwise compare with can be an hour old.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from concurrent.futures import Future
+from dataclasses import dataclass, field
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Remark
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.knowledge.last_known import has_reading_missed, last_known_of
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.names import list_names
+from hvgui.exchange.recording.step_records import FactSubject
+from hvgui.real_cluster.following.live_cluster import LiveCluster
+from hvgui.real_cluster.steps.allowed import vm_id_of
+from hvgui.real_cluster.steps.kinds.catalogue import has_row, kind_for
+from hvgui.real_cluster.steps.permission import loses_something
+from hvgui.real_cluster.steps.proposal import StepProposal
+from hvgui.real_cluster.steps.vm_facts import setting_values
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import StartVm
+
+_NAMED_VMS = 3
+_WRITTEN_TOGETHER = (FactSubject.MEMORY, FactSubject.PROCESSORS, FactSubject.SWITCH, FactSubject.VLAN)
+"""The subjects whose requests carry more of the old values than the user has entered, or the place of an adapter."""
+
+
+@dataclass(eq=False)
+class Preparation:
+    """A pending call of `prepare` or `preview`, with the future for its proposal."""
+
+    requests: tuple[Request, ...]
+    values: Mapping[str, str]
+    selected_vms: frozenset[VmId]
+    is_preview: bool
+    answer: Future[StepProposal] = field(default_factory=Future)
+    asked_ms: int = 0
+    awaited: str = ""
+    """A sentence on what it waited for at the last reading."""
+    _first_cluster: Cluster | None = None
+    _unread_vms: set[VmId] = field(default_factory=set)
+
+    @property
+    def concerned_vms(self) -> set[VmId | None]:
+        """The VMs that were selected, or that a request names."""
+        return {*self.selected_vms, *map(vm_id_of, self.requests)}
+
+    def begin_reading(self, live: LiveCluster, cluster: Cluster) -> None:
+        """Ask for the settings of the VMs."""
+        self.asked_ms = live.recording_clock.now_ms()
+        self._first_cluster = cluster
+        for request in filter(_needs_settings, self.requests):
+            vm = kind_for(request).vm_of(request, cluster)
+            if vm is not None and vm.id not in self._unread_vms:
+                self._unread_vms.add(vm.id)
+                live.read_vm(cluster.nodes[vm.owner].name, vm.guid.lower())
+
+    def check_reading(self, live: LiveCluster, cluster: Cluster) -> str:
+        """Note which VMs have been read again, and return a sentence on the others, or an empty text."""
+
+        def is_unread(vm: VirtualMachine) -> bool:
+            return live.follower.read_vm_ms(cluster.nodes[vm.owner].name, vm.guid.lower()) < self.asked_ms
+
+        unread = list(filter(is_unread, _list_vms(self._unread_vms, cluster)))
+        self._unread_vms = {vm.id for vm in unread}
+        return f"hvgui is reading the settings of {_names(unread)} again." if unread else ""
+
+    def list_remarks(self, proposal: StepProposal, cluster: Cluster) -> Iterator[Remark]:
+        """Yield what the requests didn't know of, and what the new reading lacks."""
+        added = (part.request for part in proposal.every_step if part.request not in self.requests)
+        if started := {request.vm for request in added if isinstance(request, StartVm)}:
+            text = f"hvgui first starts {_names(_list_vms(started, cluster))}, which earlier steps have left off."
+            yield Remark(Rating.IN_PROGRESS, text)
+        parts = [part for part in proposal.every_step if _needs_settings(part.request)]
+        vms = [kind_for(part.request).vm_of(part.request, cluster) for part in parts]
+        stale = {vm.id for vm in vms if vm is not None and (vm.id in self._unread_vms or _was_missed(vm, cluster))}
+        if stale:
+            text = f"The settings of {_names(_list_vms(stale, cluster))} weren't all read again."
+            if loses_something(proposal):
+                yield Remark(Rating.WARNING, f"{text} What has changed since may be lost without a row in the table.")
+            else:
+                yield Remark(Rating.IN_PROGRESS, text)
+        changed = {vm.id for part, vm in zip(parts, vms, strict=True) if vm and self._has_changed(part, vm, cluster)}
+        if changed:
+            text = f"These settings of {_names(_list_vms(changed, cluster))} were changed meanwhile."
+            yield Remark(Rating.WARNING, f"{text} Check in the table whether this takes that back.")
+
+    def _has_changed(self, step: StepProposal, vm: VirtualMachine, cluster: Cluster) -> bool:
+        first = self._first_cluster
+        if first is None or vm.id not in first.vms:
+            return False
+        subjects = {fact.subject for fact in step.goal.facts}.intersection(_WRITTEN_TOGETHER)
+        old = [setting_values(subject, first, first.vms[vm.id]) for subject in subjects]
+        return old != [setting_values(subject, cluster, vm) for subject in subjects]
+
+
+def _needs_settings(request: Request) -> bool:
+    """Starts and migrations overwrite no setting, and may be urgent."""
+    return has_row(request) and not isinstance(request, StartVm)
+
+
+def _was_missed(vm: VirtualMachine, cluster: Cluster) -> bool:
+    """A reading that fails for a VM leaves the values of an earlier one."""
+    return bool(last_known_of(cluster, vm)) or has_reading_missed(cluster, (Topic.NODE, Topic.VMS), vm.owner, vm.id)
+
+
+def _list_vms(vms: set[VmId], cluster: Cluster) -> list[VirtualMachine]:
+    return [cluster.vms[vm] for vm in sorted(vms) if vm in cluster.vms]
+
+
+def _names(vms: list[VirtualMachine]) -> str:
+    return list_names([vm.name for vm in vms], _NAMED_VMS)

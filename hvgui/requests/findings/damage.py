@@ -1,0 +1,13 @@
+"""Tells the warnings that advise against a request from those that only describe its price."""
+
+from __future__ import annotations
+
+from hvgui.cluster.rules.health.catalogue import CHECK_OF_KIND
+from hvgui.requests.checks.needed_files import WRITES_TO_PARENT
+from hvgui.requests.checks.read_faults import FAILED_WHEN_READ
+from hvgui.requests.core.problems import Problem
+
+
+def does_damage(problem: Problem) -> bool:
+    """Return whether a warning says that the request would harm something, or has failed on the real cluster."""
+    return problem.cause in CHECK_OF_KIND or problem.code in (WRITES_TO_PARENT, FAILED_WHEN_READ)
