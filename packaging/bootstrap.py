@@ -14,7 +14,7 @@ libraries are installed by apt. The exit code is 0 unless something failed.
 import sys
 
 OLDEST_PYTHON = (3, 11)
-NEWEST_PYTHON = (3, 14)
+NEWEST_PYTHON = (3, 15)
 """PySide6 has no wheels for a newer one."""
 
 

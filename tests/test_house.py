@@ -364,7 +364,7 @@ def test_version_is_printed_without_heavy_imports() -> None:
 
 
 def test_qt_keeps_reference_counts_correct() -> None:
-    """PySide6 6.12 steals a reference to True with each emit and to None with each void call, until it aborts."""
+    """PySide6 6.12.0 steals a reference to True with each emit and to None with each void call, until it aborts."""
     finished = python(
         "from PySide6.QtCore import QObject, Signal\n"
         "from PySide6.QtWidgets import QApplication, QPushButton\n"

@@ -22,7 +22,7 @@ jobs:
       matrix:
         os: [ubuntu-latest, windows-latest, macos-latest]
         # The oldest Python that hvgui runs on, and the newest that Qt's wheels are for.
-        python: ["3.11", "3.14"]
+        python: ["3.11", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 180
     steps:
@@ -64,15 +64,16 @@ jobs:
           apt-get update
           apt-get install -y software-properties-common
           add-apt-repository -y ppa:deadsnakes/ppa
-          apt-get install -y python3.11 python3.11-venv python3.11-dev libpython3.11 binutils curl makeself gzip xz-utils \
+          apt-get install -y python3.14 python3.14-venv python3.14-dev libpython3.14 binutils curl makeself gzip xz-utils \
             desktop-file-utils appstream lintian libegl1 libgl1 libxkbcommon0 libdbus-1-3 libfontconfig1 libglib2.0-0
-          ln -s /usr/bin/python3.11 /usr/local/bin/python
+          ln -s /usr/bin/python3.14 /usr/local/bin/python
         env:
           DEBIAN_FRONTEND: noninteractive
+      # The packages contain this Python, so it must be one whose fixes are still released for Windows and macOS.
       - uses: actions/setup-python@v6
         if: runner.os != 'Linux'
         with:
-          python-version: "3.11"
+          python-version: "3.14"
       # A job can't wait for one entry of another job's matrix, so these tests run here.
       - name: Run the quick tests
         run: python packaging/bootstrap.py test

@@ -391,9 +391,9 @@ def test_old_python_is_told_the_required_version(
 
 
 def test_python_too_new_for_qt_is_told_which_version_to_use(monkeypatch, capsys) -> None:
-    monkeypatch.setattr(sys, "version_info", (3, 15, 0))
+    monkeypatch.setattr(sys, "version_info", (3, 16, 0))
     assert runpy.run_path(str(ROOT / "packaging" / "bootstrap.py"))["main"]() == 2
-    assert "PySide6 isn't available for Python 3.15. Install Python 3.14" in capsys.readouterr().err
+    assert "PySide6 isn't available for Python 3.16. Install Python 3.15" in capsys.readouterr().err
 
 
 def test_old_python_can_parse_the_bootstrap_script() -> None:
@@ -422,10 +422,22 @@ def test_progress_is_shown_and_the_first_error_is_returned(tmp_path: Path, capsy
     assert log.read_text().splitlines() == ["noise", "Collecting numpy", "ERROR: no index"]
 
 
+def _pins() -> list[Requirement]:
+    lines = environment.CONSTRAINTS.read_text(encoding="utf-8").splitlines()
+    return [Requirement(line) for line in lines if "==" in line and not line.startswith("#")]
+
+
+def test_each_python_has_exactly_one_pin_of_each_package() -> None:
+    script = runpy.run_path(str(ROOT / "packaging" / "bootstrap.py"))
+    names = sorted({pin.name for pin in _pins()})
+    for minor in range(script["OLDEST_PYTHON"][1], script["NEWEST_PYTHON"][1] + 1):
+        python = {"python_version": f"3.{minor}"}
+        assert sorted(pin.name for pin in _pins() if not pin.marker or pin.marker.evaluate(python)) == names
+
+
 @pytest.mark.skipif(find_spec("importlinter") is None, reason="the linters aren't installed, as under Wine")
 def test_everything_that_gets_installed_is_pinned() -> None:
-    pins = dict(re.findall(r"^([\w.-]+)==(\S+)$", environment.CONSTRAINTS.read_text(encoding="utf-8"), re.MULTILINE))
-    pinned = {canonicalize_name(name) for name in pins}
+    pinned = {canonicalize_name(pin.name) for pin in _pins()}
     project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     waiting = [Requirement(text) for text in project["dependencies"] + project["optional-dependencies"]["test"]]
     needed: set[str] = set()
