@@ -24,6 +24,7 @@ _FONTS = Path("/usr/share/wine/fonts")
 _CONSTRAINTS = ROOT / "packaging" / "constraints.txt"
 _FREEZING = ROOT / "packaging" / "freeze-requirements.txt"
 _MICROSOFT_LIBRARIES = ("ucrtbase", "msvcp140", "msvcp140_1", "msvcp140_2", "vcruntime140", "vcruntime140_1")
+_COLOR_FUNCTIONS = ("OpenColorProfileW", "CloseColorProfile", "GetColorProfileFromHandle", "WcsCreateIccProfile")
 _CHECKERS = ("mypy", "ruff", "import-linter", "types-")
 """The static checkers, which give the same answer on every system."""
 
@@ -183,6 +184,10 @@ class Wine:
         exported = re.findall(r"\] ((?:ucnv|UCNV)_\w+)_(\d+)$", _tool("x86_64-w64-mingw32-objdump", "-p", common), re.M)
         self._forward("icuuc.dll", {name: f"{common.stem}.{name}_{version}" for name, version in exported})
         self._forward("bcryptprimitives.dll", {"ProcessPrng": "advapi32.SystemFunction036"})  # for wheels in Rust
+        # On a screen, Qt asks for its color profile, and Wine 8 aborts. This function answers that there is none.
+        (self._system / "mscms.dll").unlink()
+        self._forward("mscms.dll", dict.fromkeys(_COLOR_FUNCTIONS, "kernel32.IsDebuggerPresent"))
+        self.run("reg", "add", r"HKCU\Software\Wine\DllOverrides", "/v", "mscms", "/d", "native", "/f")
 
     def _forward(self, name: str, functions: dict[str, str]) -> None:
         """Link a DLL without code that passes calls on to others."""
