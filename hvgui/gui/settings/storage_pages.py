@@ -24,7 +24,7 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice, described_choices
 from hvgui.gui.widgets.forms.fields import check_box, choice, options, quantity, text
 from hvgui.gui.widgets.forms.lists import node_check_list
-from hvgui.gui.widgets.forms.quantity_field import LATENCY, STORAGE_PATH_SPEED
+from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import SetSanFaultDomain
 from hvgui.requests.storage.correct_speed_and_space import SetFileSystem, SetOdx
@@ -293,7 +293,7 @@ class StoragePathsPage(SettingsPage[_Path]):
         return ", ".join(speeds) or tr("None")
 
     def build(self) -> None:
-        self.speed = quantity("path speed", tr("&Speed of each path"), None, STORAGE_PATH_SPEED, empty=tr("unchanged"))
+        self.speed = quantity("path speed", tr("&Speed of each path"), None, LINK_SPEED, empty=tr("unchanged"))
         if self.records:
             self.card("", self.speed)
             self.card(tr("Paths"), Explanation(self._list, name="paths", role=""))

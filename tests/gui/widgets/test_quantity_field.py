@@ -159,3 +159,17 @@ def test_every_field_for_memory_has_the_same_measure() -> None:
     for file in Path(gui.__file__).parent.rglob("*.py"):
         measures.update(call.findall(file.read_text(encoding="utf-8")))
     assert measures == {"MEMORY"}
+
+
+@pytest.mark.parametrize("prefix", ["m", "M", "g", "G"])
+def test_field_that_shows_bits_reads_bits_unless_bytes_are_spelled_out(prefix: str) -> None:
+    factor = {"m": 1e6, "g": 1e9}[prefix.lower()]
+    for unit in ("", "b", "b/s", "bps", "bit", "Bit/s", "BIT/S", "bits/s", "bE", "BE", "FC", "/s"):
+        assert LINK_SPEED.read(f"16 {prefix}{unit}") == LINK_SPEED.read(f"16{prefix}{unit}") == 2 * factor, unit
+    for unit in ("B/s", "Bps"):
+        assert LINK_SPEED.read(f"16 {prefix}{unit}") == 16 * factor
+    for unit in ("B", "BPS"):
+        with pytest.raises(ValueError, match="can be bits or bytes"):
+            LINK_SPEED.read(f"16 {prefix}{unit}")
+    with pytest.raises(ValueError, match="isn't a speed"):
+        LINK_SPEED.read(f"16 {prefix}x")

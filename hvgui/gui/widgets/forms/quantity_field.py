@@ -26,14 +26,20 @@ from hvgui.cluster.values.units import (
     format_rate,
     parse_bytes,
     parse_duration,
-    parse_network_speed,
     parse_rate,
 )
 from hvgui.gui.style.number_format import localize_number, normalize_number
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label
 
 _NUMBER = re.compile(r"\s*[0-9]+(?:\.[0-9]+)?\s*")
 _UNIT = re.compile(r"\s*[0-9.,]+\s*([^\s0-9.,].*?)\s*")
+_LINK_SPEED = re.compile(
+    r"\s*(?P<number>[0-9.]+(?:e[-+]?[0-9]+)?)\s*(?P<prefix>[kmgt]?)(?P<unit>\S*)\s*", re.IGNORECASE
+)
+_BYTES_PER_SECOND = re.compile(r"i?B(?:/[sS]|ps)")
+_BITS = re.compile(r"b?(?i:/s|ps)?|(?i:bits?(?:/s|ps)?|be|fc)")
+"""What follows the prefix in `10g`, `100 Mb`, `1 gbps`, `10 GbE` and `32GFC`."""
 _GAP = 8
 
 
@@ -69,6 +75,20 @@ def _memory_bytes(text: str) -> int:
     return round(size_bytes / MEMORY_STEP_BYTES) * MEMORY_STEP_BYTES
 
 
+def _link_bytes_per_second(text: str) -> float:
+    """Parse a speed for a field that shows bits. It only means bytes if it spells them out, as `MB/s` does."""
+    match = _LINK_SPEED.fullmatch(text)
+    if match is None or _BYTES_PER_SECOND.fullmatch(match["unit"]):
+        return parse_rate(text)
+    number = match["number"]
+    prefix = match["prefix"].upper()
+    if _BITS.fullmatch(match["unit"]):
+        return parse_rate(f"{number} {prefix}bit/s")
+    if match["unit"].startswith("B"):
+        raise ValueError(f"'{text}' can be bits or bytes. Write {prefix}bit/s or {prefix}B/s")
+    raise ValueError(f"'{text}' isn't a speed such as '1 Gbit/s' or '125 MB/s'")
+
+
 def format_megabytes(size_bytes: float) -> str:
     """Return a memory size as Hyper-V Manager shows it: `6,144 MB`."""
     return f"{round(size_bytes / MIB):,} MB"
@@ -91,8 +111,7 @@ def larger_size(size_bytes: int) -> int:
 SIZE = Measure(parse_bytes, format_bytes, "100 GB")
 MEMORY = Measure(_memory_bytes, _memory_text, "4 GB")
 """The memory of a VM or a node. All such fields use it, so that a bare number means the same in each."""
-LINK_SPEED = Measure(parse_network_speed, format_link_speed, "1 Gbit/s", has_one_unit=False)
-STORAGE_PATH_SPEED = Measure(parse_rate, format_link_speed, "1 Gbit/s", has_one_unit=False)
+LINK_SPEED = Measure(_link_bytes_per_second, format_link_speed, "1 Gbit/s", has_one_unit=False)
 RATE = Measure(parse_rate, format_rate, "100 MB/s")
 DURATION = Measure(parse_duration, _duration_text, "4 min", has_one_unit=False)
 LATENCY = Measure(parse_duration, _milliseconds, "5 ms")
@@ -139,6 +158,10 @@ class QuantityField(QLineEdit):
         super().setText(text)
         self._update_hint()
 
+    def setPlaceholderText(self, text: str) -> None:
+        super().setPlaceholderText(text)
+        self._update_hint()
+
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
         self._place_hint()
@@ -159,8 +182,14 @@ class QuantityField(QLineEdit):
             other = ""
         understood = f"= {other}" if other else ""
         self._hint.setText(understood)
-        self.setAccessibleDescription(understood)
+        self.setAccessibleDescription(understood or self._spoken_help())
         self._place_hint()
+
+    def _spoken_help(self) -> str:
+        """Without a description, Qt would have the example read as if it were the value."""
+        if not self.text() and self.placeholderText() != self._measure.example:
+            return ""  # The placeholder says what the empty field means.
+        return tr("A number without a unit means {unit}.", unit=self._unit)
 
     def _other_form(self) -> str:
         """Return the quantity in the form that wasn't typed, or an empty string if that adds nothing."""
