@@ -340,6 +340,11 @@ class Autosave:
         # If the write has failed and there is still a lab file, it's the one in memory, which has the batch.
         return is_written or self._file is not None
 
+    @property
+    def is_writing(self) -> bool:
+        """Return whether `keep_up` has begun something that takes more turns."""
+        return self._state_in_progress is not None or self._thinning is not None
+
     def keep_up(self, world: World, *, is_idle: bool) -> None:
         """Do a bit of the writing that is due. Call it every turn. `is_idle`: nothing will happen for a while."""
         if self._file is None:

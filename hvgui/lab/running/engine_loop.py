@@ -33,7 +33,7 @@ from hvgui.lab.running.present import Present
 from hvgui.lab.running.publisher import Publisher
 from hvgui.lab.running.request_handler import RequestHandler
 from hvgui.lab.running.undo import Carrier, UndoHistory, refuse, restore_now
-from hvgui.lab.workers.pacing import ProcessorShare
+from hvgui.lab.workers.pacing import QUIET_REST_SECONDS, ProcessorShare
 from hvgui.requests.core.request import Request
 
 _T = TypeVar("_T")
@@ -138,7 +138,11 @@ class EngineLoop:
         has_work = self.playback.is_running or self.present.is_mid_instant or self.autosave.has_moments_to_store
         if self.present.has_crashed or not has_work:
             return None
-        return self.present.processor_share.seconds_to_wait(began, self._clock())
+        wait_seconds = self.present.processor_share.seconds_to_wait(began, self._clock())
+        is_saving = self.autosave.has_moments_to_store or self.autosave.is_writing
+        if self.playback.is_quiet and not (is_saving or self.present.is_mid_instant):
+            return max(wait_seconds, QUIET_REST_SECONDS)
+        return wait_seconds
 
     def _crash(self, error: Exception) -> None:
         world = self.world

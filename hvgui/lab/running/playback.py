@@ -11,6 +11,7 @@ from collections.abc import Callable
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
 from hvgui.lab.messages.errors import IN_THE_PAST, REHEARSAL_CANCELED, STOPPED
 from hvgui.lab.messages.frames import GRAPHED_SECONDS
 from hvgui.lab.running.fast_forward import FastForward, Skip, SkipToRehearsal, Stages, ToNextEvent
@@ -40,6 +41,7 @@ class Playback:
         self._end_of_play: tuple[int, Callable[[Cluster], bool]] | None = None
         """The arguments of `play_until`, while that lasts."""
         self._next_frame_at = self._clock()
+        self._is_behind = False
         self.has_ended_skip = False
         """Whether a skip has reached its moment in this turn."""
 
@@ -47,6 +49,13 @@ class Playback:
     def is_running(self) -> bool:
         """Return whether time passes, in any way."""
         return self.pacer.playing or self.fast_forward is not None
+
+    @property
+    def is_quiet(self) -> bool:
+        """Return whether time passes as in reality, and nothing is in progress."""
+        has_goal = self.fast_forward is not None or self._end_of_play is not None
+        is_real_time = self.pacer.playing and self.pacer.wanted_speed == 1.0 and not has_goal
+        return is_real_time and not self._is_behind and run.is_quiet(self._present.world)
 
     @property
     def _is_skipping_far(self) -> bool:
@@ -147,6 +156,7 @@ class Playback:
         if self.pacer.playing and not has_goal:
             due_ns = self.pacer.due_ns(self._clock(), present.now_ns)
             present.advance(present.now_ns + FAR_NS if due_ns is None else due_ns)
+            self._is_behind = due_ns is None or present.now_ns < due_ns or present.is_mid_instant
             self.pacer.note(self._clock(), present.now_ns)
         elif present.is_mid_instant:
             # Only a finished instant can tell whether a goal has been reached.

@@ -27,6 +27,8 @@ from hvgui.lab.messages.frames import Pace
 
 SLICE_SECONDS = 0.004
 REST_SECONDS = 0.012
+QUIET_REST_SECONDS = 0.11
+"""The pause in real time while only loads drift. Graphs aren't drawn more often, and a message ends it at once."""
 REST_FOR_WORK = 3.0
 """After a slice that took too long, the pause grows in proportion."""
 GLANCE_SECONDS = 0.001
@@ -39,6 +41,8 @@ FORGIVEN_SECONDS = 0.25
 """If the simulation falls behind by more than this, it doesn't try to catch up."""
 MEASURED_SECONDS = 1.0
 """The period over which the effective speed is measured."""
+_SPEED_TOLERANCE = 0.02
+"""A measured speed this close to the wanted one counts as that, so that the window doesn't hear of each jitter."""
 
 
 class Pacer:
@@ -90,6 +94,8 @@ class Pacer:
     def pace(self) -> Pace:
         """Return the speed for the window."""
         effective_speed = self._effective_speed() if self.playing else 0.0
+        if math.isclose(effective_speed, self.wanted_speed, rel_tol=_SPEED_TOLERANCE):
+            effective_speed = self.wanted_speed
         return Pace(self.playing, self.wanted_speed, effective_speed)
 
     def _effective_speed(self) -> float:

@@ -23,6 +23,7 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder
 from hvgui.lab.file.reading import read_lab, restore_world
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE, Receipt
+from hvgui.lab.workers.pacing import QUIET_REST_SECONDS
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
@@ -71,6 +72,7 @@ def test_real_time_speed_follows_the_wall_clock(bench: Callable[..., Bench]) -> 
     began = one.clock.now
     one.loop.play()
     one.go_on_until(3)
+    one.loop.turn()  # The last turn has ended with a rest.
     assert one.clock.now - began == pytest.approx(one.loop.world.now_ns / NANOSECONDS, abs=0.05)
     assert one.frames[-1].pace.effective_speed == pytest.approx(1.0, abs=0.05)
 
@@ -269,3 +271,14 @@ def test_request_that_crashes_the_engine_is_not_stored(
     assert read_lab(path).commands == ()
     assert answer.done()
     assert not answer.result().accepted
+
+
+def test_quiet_lab_rests_long_and_keeps_time(bench: Callable[..., Bench]) -> None:
+    one = bench()
+    one.loop.play()
+    began = one.clock.now
+    rests = [one.turn() for _ in range(100)]
+    assert rests.count(QUIET_REST_SECONDS) > 80
+    assert one.loop.world.now_ns / NANOSECONDS == pytest.approx(one.clock.now - began, abs=0.15)
+    one.loop.set_speed(2.0)
+    assert one.turn() < QUIET_REST_SECONDS
