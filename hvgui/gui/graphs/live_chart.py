@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 from PySide6.QtCore import QLineF, QRectF, Qt
 from PySide6.QtGui import QBrush, QColor, QTransform
-from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsSimpleTextItem, QWidget
+from PySide6.QtWidgets import QGraphicsPathItem, QGraphicsSimpleTextItem, QWidget
 
 from hvgui.cluster.records.tasks import Guess
 from hvgui.cluster.results.time_range import TimeRange
@@ -20,7 +20,7 @@ from hvgui.gui.graphs.axes import AxisOrigin, Clock, Quantity, Ticks
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.chart_parts.readout import LineReading
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.graphs.plotting.curve_item import MomentItem
+from hvgui.gui.graphs.plotting.curve_item import LevelItem, MomentItem
 from hvgui.gui.graphs.plotting.label_placement import LabelPlacer
 from hvgui.gui.graphs.plotting.plot import (
     ChartStyle,
@@ -477,7 +477,7 @@ class _LivePlot(Plot):
         self._band = QGraphicsPathItem()
         self._edge_labels = (QGraphicsSimpleTextItem(self._band), QGraphicsSimpleTextItem(self._band))
         self._limits: Sequence[LimitLine] = ()
-        self._limit_items: list[tuple[QGraphicsLineItem, PlotLabel]] = []
+        self._limit_items: list[tuple[LevelItem, PlotLabel]] = []
         self._limits_basis: object = None
         """What the limits were placed for. Placing them again would have their labels painted again."""
         super().__init__(lines, parent)
@@ -609,7 +609,7 @@ class _LivePlot(Plot):
 
     def _show_limits(self, visible_limits: Sequence[LimitLine]) -> None:
         while len(self._limit_items) < len(visible_limits):
-            line = QGraphicsLineItem()
+            line = LevelItem()
             self._box.addItem(line, ignoreBounds=True)
             self._limit_items.append((line, PlotLabel(self._box)))
         for line, label in self._limit_items[len(visible_limits) :]:

@@ -8,7 +8,7 @@ from itertools import pairwise
 import numpy as np
 from PySide6.QtCore import QLineF, QRect, QRectF, Qt
 from PySide6.QtGui import QBrush, QColor, QPainter, QPainterPath, QPen
-from PySide6.QtWidgets import QGraphicsItem, QStyleOptionGraphicsItem, QWidget
+from PySide6.QtWidgets import QGraphicsItem, QGraphicsLineItem, QStyleOptionGraphicsItem, QWidget
 
 from hvgui.gui.measurements.ring_buffers import Series
 
@@ -18,6 +18,21 @@ _FILL_POINTS = 50
 """Qt fills several narrow areas far faster than one with a long, jagged edge."""
 
 Shape = tuple[QPainterPath, QPen, QBrush]
+
+
+def scaled_pen(pen: QPen, painter: QPainter) -> QPen:
+    """Return a cosmetic pen that has grown with the display's scale. Qt counts its width in device pixels."""
+    scaled = QPen(pen)
+    scaled.setWidthF(pen.widthF() * painter.device().devicePixelRatioF())
+    return scaled
+
+
+class LevelItem(QGraphicsLineItem):
+    """A straight line, such as a limit, that grows with the display's scale."""
+
+    def paint(self, painter: QPainter, _option: QStyleOptionGraphicsItem, _widget: QWidget | None = None) -> None:
+        painter.setPen(scaled_pen(self.pen(), painter))
+        painter.drawLine(self.line())
 
 
 class CurveItem(QGraphicsItem):
@@ -76,10 +91,12 @@ class CurveItem(QGraphicsItem):
                 self._paint_area(painter, self.fill, times[first:stop], values[first:stop])
             if self.pen is None:
                 continue
+            # A line of one pixel is so dense that a wider one would be a smear, and slow.
+            pen = QPen(self.pen) if self.pen.widthF() <= 1.0 else scaled_pen(self.pen, painter)
             if self._is_dashed:
-                self._paint_dashes(painter, QPen(self.pen), times[first:], values[first:], stop - first - 1)
+                self._paint_dashes(painter, pen, times[first:], values[first:], stop - first - 1)
             else:
-                painter.strokePath(self._path_of(times[first:stop], values[first:stop]), self.pen)
+                painter.strokePath(self._path_of(times[first:stop], values[first:stop]), pen)
 
     def shapes(self) -> Iterator[Shape]:
         """Yield all of the line and its area, for a picture."""
@@ -125,7 +142,7 @@ class MomentItem(QGraphicsItem):
         return self.bounds
 
     def paint(self, painter: QPainter, _option: QStyleOptionGraphicsItem, _widget: QWidget | None = None) -> None:
-        painter.setPen(self.pen)
+        painter.setPen(scaled_pen(self.pen, painter))
         painter.drawLine(QLineF(self.seconds, 0.0, self.seconds, self.bounds.bottom()))
 
     def shapes(self) -> Iterator[Shape]:

@@ -5,13 +5,16 @@ from __future__ import annotations
 import numpy as np
 import pytest
 from numpy.typing import NDArray
-from PySide6.QtGui import QImage, QPixmap
+from PySide6.QtCore import QRect, QRectF
+from PySide6.QtGui import QImage, QPainter, QPixmap
 from PySide6.QtWidgets import QApplication, QGraphicsView
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.graphs.plotting import plot
+from hvgui.gui.graphs.plotting.curve_item import CurveItem
 
 _ROUNDING_LEVELS = 24
 """Of 255. A dash that is out of place differs by more than 100."""
@@ -57,3 +60,19 @@ def test_frames_paint_a_strip_and_add_up_to_the_whole_picture(qtbot: QtBot, coun
         check_screen()
     show(2.0)
     check_screen()
+
+
+@pytest.mark.parametrize(("width", "growth"), [(1.6, 2.0), (1.0, 1.0)], ids=["sparse", "dense"])
+def test_line_grows_with_the_scale_of_the_display_unless_it_is_dense(qapp, width: float, growth: float) -> None:
+    def thickness(ratio: int) -> float:
+        image = QImage(20 * ratio, 20 * ratio, QImage.Format.Format_ARGB32_Premultiplied)
+        image.setDevicePixelRatio(ratio)
+        image.fill(0)
+        curve = CurveItem(QRectF(0, 0, 20, 20), QRect(0, 0, 20, 20), plot._path_of)
+        curve.pen = plot.cosmetic_pen("#000000", width)
+        curve.set_points(np.array([0.0, 20.0]), np.array([10.0, 10.0]))
+        with QPainter(image) as painter:
+            curve.paint(painter, None)
+        return sum(image.pixelColor(10, y).alphaF() for y in range(image.height()))
+
+    assert thickness(2) == pytest.approx(growth * thickness(1), rel=0.05)
